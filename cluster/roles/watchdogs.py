@@ -92,7 +92,7 @@ class Watchdogs(WatchdogsServicer):
     @unary
     async def Feed(self, request: pb.FeedRequest) -> pb.FeedReply:
         if request.cluster not in self._quorums or len(request.hosts) != len(request.incarnations):
-            raise InvalidInput("name a cluster with a quorum, and an incarnation for each host")
+            raise InvalidInput("specify a cluster with a quorum, and an incarnation for each host")
         voters, now_s = self._voters[request.cluster], self._clock.now()
         for host, incarnation in zip(request.hosts, request.incarnations, strict=True):
             if not self._power.has_power(host, incarnation):
@@ -176,7 +176,7 @@ class Watchdogs(WatchdogsServicer):
 
     async def _reset(self, due: Mapping[str, _Watchdog], again_s: float) -> None:
         def cut(host: str) -> None:
-            log.warning("the watchdog resets a host", host=host)
+            log.warning("the watchdog is resetting a host", host=host)
             self._resets[host] = due[host], self._clock.now()
 
         hosts = {host: dog.incarnation for host, dog in due.items()}
@@ -184,5 +184,5 @@ class Watchdogs(WatchdogsServicer):
             try:
                 await self._power.reset_expired(hosts, cut)
             except FusionError as failure:
-                log.warning("a reset has failed", hosts=[*hosts], reason=str(failure))
+                log.warning("a reset failed", hosts=[*hosts], reason=str(failure))
                 await self._clock.sleep(again_s)

@@ -276,7 +276,7 @@ class PairNode:
 
     async def _stand_aside(self, node_states: NodeStateStore) -> None:
         """Be silent after a failed write, until a standby has had the time to take over."""
-        log.error("the disk of the node fails", node=self._names.node, error=self._disk_error)
+        log.error("the node's disk is failing", node=self._names.node, error=self._disk_error)
         lease_s = self._times.lease_s
         node_states.set(
             active_standby.restart(

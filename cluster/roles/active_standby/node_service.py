@@ -10,7 +10,7 @@ from cluster.rpc.v1 import replicas_pb2_grpc
 from fusion.errors import Refused
 from fusion.policy.active_standby import PairRole, Term
 
-NO_STANDBY = "there is no standby that could take over"
+NO_STANDBY = "there is no standby to take over"
 
 
 class NodeService(replicas_pb2_grpc.VrmNodeServicer):
@@ -55,7 +55,7 @@ class NodeService(replicas_pb2_grpc.VrmNodeServicer):
         other = await self._ask_other(True)
         own = self._describe()
         if own.term != term:
-            raise Refused("the roles have changed meanwhile")
+            raise Refused("the roles changed in the meantime")
         if own.role == "released":
             return pb.GiveRoleReply()
         if other is None or other.role != PairRole.STANDBY or other.term != term:
@@ -63,7 +63,7 @@ class NodeService(replicas_pb2_grpc.VrmNodeServicer):
         if other.disk_error:
             raise Refused(f"the standby cannot write to its disk ({other.disk_error})")
         if not other.HasField("witness"):
-            raise Refused("the standby does not reach the witness, so it could not take over")
+            raise Refused("the standby can't reach the witness, so it couldn't take over")
         if not self._release():
             raise Refused(NO_STANDBY)
         return pb.GiveRoleReply()

@@ -47,8 +47,8 @@ class NodeStateStore:
     @staticmethod
     def open(stores: Stores) -> NodeStateStore:
         """Open the store. Raises ``FusionError`` if it is damaged, or cannot be created."""
-        remedy = "remove it: the node then joins the other one"
-        title = "the store of the node's role"
+        remedy = "remove it, and the node will rejoin its peer"
+        title = "the node's role store"
         try:
             with opening(stores, NAME, STEPS, title=title, remedy=remedy) as connection:
                 return NodeStateStore(connection)

@@ -125,7 +125,7 @@ class Replication:
 
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
         if self._attempts.is_pausing(self._clock.now()):
-            conditions.busy_with(f"{self._other} waits for its next attempt to become the standby")
+            conditions.busy_with(f"{self._other} is waiting to retry becoming the standby")
 
     def follow(self, store: LoggedStore) -> None:
         """Send the transactions of ``store``, the database of the role, from now on."""

@@ -76,9 +76,9 @@ class PairClient:
                 return state.active, standby, active.term
             down = [name for name, role in state.roles.items() if role is None]
             if down:
-                raise Refused(f"{self._title} cannot be switched over: {down[0]} does not answer")
+                raise Refused(f"{self._title} can't be switched over: {down[0]} is not responding")
             if self._clock.now() >= until_s:
-                raise Refused(f"{self._title} has no standby that could take over")
+                raise Refused(f"{self._title} has no standby to take over")
             await self._clock.sleep(POLL_S)
 
     async def _give_role(self, source: str, target: str, term: int) -> pb.Switchover:
@@ -87,7 +87,7 @@ class PairClient:
             if new is not None and new.term > term and new.serves:
                 return new.last_switchover
             if old is not None and old.role in ACTIVE and old.term > term:
-                raise Refused(f"{target} has failed to take over, and {source} goes on")
+                raise Refused(f"{target} failed to take over, so {source} stays active")
             # Requested again where that got lost, or the node has restarted since.
             if old is not None and (old.role, old.term) == (PairRole.PAIRED, term) and old.serves:
                 await self._request(source, term)

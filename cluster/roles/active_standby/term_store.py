@@ -26,7 +26,7 @@ class TermStore:
     @staticmethod
     def open(stores: Stores) -> TermStore:
         """Open the store. Raises ``FusionError`` if it is damaged, or of a newer version."""
-        with opening(stores, NAME, STEPS, title="the store of the witness") as connection:
+        with opening(stores, NAME, STEPS, title="the witness's store") as connection:
             return TermStore(connection)
 
     def read(self) -> dict[str, Term]:

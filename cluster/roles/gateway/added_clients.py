@@ -46,7 +46,7 @@ class AddedClients:
         names = [spec.name for spec in specs]
         for spec in specs:
             if names.count(spec.name) > 1 or (spec.name in row_of and spec not in free):
-                raise InvalidInput(f"there is a client {spec.name} already; choose another name")
+                raise InvalidInput(f"client {spec.name} already exists; choose another name")
         rows = []
         for spec in specs:
             row = row_of.get(spec.name)
@@ -66,7 +66,7 @@ class AddedClients:
         """End the clients with these ``rows``. Raises ``NotFound`` if one was never added."""
         for row in rows:
             if row not in self._clients:
-                raise NotFound(f"no added client has the number {row}")
+                raise NotFound(f"there is no added client with number {row}")
         for row in rows:
             if self._until_s.pop(row, None) is not None:
                 self._clients[row].end()

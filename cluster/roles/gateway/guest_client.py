@@ -76,7 +76,7 @@ class Outdated(GuestUnavailable):
     """The answer came at an old epoch, from a host that lost the VM."""
 
     def __init__(self, vm: str, location: VmLocation) -> None:
-        sentence = f"{location.host} answered for VM {vm} at an epoch that has ended"
+        sentence = f"{location.host} responded for VM {vm} with an outdated epoch"
         super().__init__(grpc.StatusCode.UNAVAILABLE, sentence, location)
         self.outcome = RequestOutcome.OUTDATED
 
@@ -196,10 +196,10 @@ class GuestClient:
         """Locate ``vm`` through the VRM."""
         location = await self.locations.locate(vm, until_s)
         if location is None:
-            sentence = f"VM {vm} cannot be located: the VRM does not answer"
+            sentence = f"VM {vm} can't be located: the VRM is not responding"
             raise GuestUnavailable(grpc.StatusCode.UNAVAILABLE, sentence)
         if location.vm_number == 0:
-            raise GuestUnavailable(grpc.StatusCode.NOT_FOUND, f"there is no VM {vm}")
+            raise GuestUnavailable(grpc.StatusCode.NOT_FOUND, f"VM {vm} not found")
         return location
 
     async def _woken(
@@ -208,13 +208,13 @@ class GuestClient:
         """Return the location of ``vm``, which is on no host, after its wake."""
         code = grpc.StatusCode.UNAVAILABLE
         if not (wakes and location.waits):
-            raise GuestUnavailable(code, f"VM {vm} is on no host", location)
+            raise GuestUnavailable(code, f"VM {vm} is not on any host", location)
         try:
             found = await self._wakes.wait_until_awake(vm, location, until_s)
         except Refused as refusal:
             raise GuestUnavailable(code, str(refusal), location) from None
         if found is None:
-            late = f"VM {vm} was hibernated, and did not wake in time"
+            late = f"VM {vm} was hibernated and didn't wake in time"
             raise GuestUnavailable(grpc.StatusCode.DEADLINE_EXCEEDED, late, location)
         return found
 
@@ -243,13 +243,15 @@ class GuestClient:
         except asyncio.CancelledError:
             if _is_task_cancelled():
                 raise
-            sentence = f"VM {vm} left {location.host} before it answered"
+            sentence = f"VM {vm} left {location.host} before it responded"
             raise GuestUnavailable(grpc.StatusCode.UNAVAILABLE, sentence, location) from None
         finally:
             self._pending.remove(call)
         if not self.locations.is_current(location.vm_number, reply.epoch):
             self.outdated_total += 1
-            log.warning("an answer of an older epoch", vm=vm, host=location.host, epoch=reply.epoch)
+            log.warning(
+                "response from an older epoch", vm=vm, host=location.host, epoch=reply.epoch
+            )
             raise Outdated(vm, location)
         return reply
 

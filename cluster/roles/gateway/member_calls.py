@@ -96,7 +96,7 @@ class _Race(Generic[R]):
         self._until_s = until_s
         self._ended = asyncio.Event()  # a call
         self._answer: tuple[str, R] | None = None
-        self._failure = GuestUnavailable(grpc.StatusCode.DEADLINE_EXCEEDED, "no member answered")
+        self._failure = GuestUnavailable(grpc.StatusCode.DEADLINE_EXCEEDED, "no member responded")
 
     async def run(self, first: str, members: Sequence[str]) -> tuple[str, R]:
         """Return the member that answered first, and its answer. Raises ``GuestUnavailable``."""

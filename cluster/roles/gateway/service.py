@@ -65,7 +65,7 @@ class GatewayService(GatewayServicer):
     @unary
     async def Announce(self, request: pb.AnnounceRequest) -> pb.AnnounceReply:
         if not (request.vm_number and request.host and request.epoch):
-            raise InvalidInput("an announcement names a VM by its number, its host and its epoch")
+            raise InvalidInput("an announcement must include the VM's number, host and epoch")
         self._guests.check_host(request.host)
         location = VmLocation(request.vm_number, request.host, request.epoch)
         self._guests.locations.note_announcement(location)
@@ -111,14 +111,14 @@ class GatewayService(GatewayServicer):
 
     def _added(self) -> AddedClients:
         if self.added is None:
-            raise Refused("the gateway is starting; repeat the request")
+            raise Refused("the gateway is starting; try again")
         return self.added
 
     def _rows(self, names: list[str]) -> list[int]:
         row_of = {client.name: row for row, client in enumerate(self._facts.clients)}
         unknown = [name for name in names if name not in row_of]
         if unknown:
-            raise NotFound(f"there is no client {unknown[0]}; 'fusion client list' shows all")
+            raise NotFound(f"client {unknown[0]} not found; 'fusion client list' shows all clients")
         if names:
             return [row_of[name] for name in names]
         return [row for row in row_of.values() if not self._facts.has_ended(row)]

@@ -77,4 +77,4 @@ class Wakes:
         except grpc.aio.AioRpcError as failure:
             if failure.code() is grpc.StatusCode.FAILED_PRECONDITION:
                 self._next_s[number] = now_s  # the next client gets the reason as well
-                raise Refused(reason_of(failure) or f"VM {vm_id(number)} does not wake") from None
+                raise Refused(reason_of(failure) or f"VM {vm_id(number)} failed to wake") from None

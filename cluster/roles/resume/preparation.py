@@ -74,7 +74,7 @@ def prepare_resume(
         _migrate(datacenter, stores)
         # After a power failure, a young store can be empty; ``Repair`` then names what is missing.
         if complete and (empty := roles_without_data(datacenter, stores)):
-            raise DamagedStore(f"the store of {', '.join(empty)} is missing or empty")
+            raise DamagedStore(f"the store for {', '.join(empty)} is missing or empty")
         pairs = pairs_of(datacenter)
         successors = {role: resume_pair(stores, nodes, boot) for role, nodes in pairs.items()}
         with ExitStack() as stack:
@@ -96,7 +96,7 @@ def prepare_resume(
             if datacenter.clients:
                 at_s = max(at_s, _resume_clients(datacenter, stores, at_s, anew=doubtful))
             severity = Severity.WARNING if doubtful else Severity.INFO
-            message = f"datacenter {datacenter.name} is resumed from {origin}"
+            message = f"datacenter {datacenter.name} resumed from {origin}"
             message += _doubts(findings, bool(datacenter.clients)) if doubtful else ""
             left_off = {host.name for host in inventory.hosts if _is_left_off(host)}
             power = stack.enter_context(closing(Incarnations.open(stores)))
@@ -104,7 +104,7 @@ def prepare_resume(
             power.end_all(last)
             ((revision,),) = vrm.read("SELECT ifnull(max(revision), 0) FROM alarms")
     except DecodeError as error:
-        raise DamagedStore(f"a record of the VRM: {error}") from error
+        raise DamagedStore(f"a VRM record: {error}") from error
     except sqlite3.DatabaseError as error:
         if (
             isinstance(error, sqlite3.OperationalError)
@@ -145,8 +145,8 @@ def check_single_site(datacenter: Datacenter) -> None:
 
 def _second_site(datacenter: Datacenter) -> Refused:
     return Refused(
-        f"datacenter {datacenter.name} has a second site, whose state would have to fit its own; "
-        "such a datacenter cannot be saved or resumed"
+        f"datacenter {datacenter.name} can't be saved or resumed: it has a second site, and the "
+        "two sites' states would have to match"
     )
 
 
@@ -158,7 +158,8 @@ def _migrate(datacenter: Datacenter, stores: Stores) -> None:
             schema = schema_of(stores, name)
             if schema > len(steps):
                 raise NewerStore(
-                    f"store {name} has schema {schema}, and this version reads up to {len(steps)}"
+                    f"store {name} uses schema {schema}, but this version only supports up to "
+                    f"{len(steps)}"
                 )
             if schema:
                 with opening(stores, name, steps, title=name) as connection:
@@ -198,14 +199,14 @@ def _ignore(_: BaseException) -> None:
 
 def _doubts(findings: Findings, has_clients: bool) -> str:
     """Return the end of the event for stores that may not fit together."""
-    why = "its stores do not fit together" if findings.torn else "the machine has restarted since"
-    parts = [f"; {why}, so the last writes and orders before its end may be missing"]
+    why = "its stores are inconsistent" if findings.torn else "the machine has since restarted"
+    parts = [f"; {why}, so the last writes and operations before it stopped may be missing"]
     if has_clients:
-        parts.append("the verification of clients begins anew")
+        parts.append("client verification starts over")
     for what, names in (
         ("volumes without a VM", findings.volumes_without_vm),
-        ("VMs without their volumes, which stay stopped", findings.vms_without_volume),
-        ("hibernated VMs without their memory, which are stopped", findings.vms_without_memory),
+        ("VMs with missing volumes, which stay stopped", findings.vms_without_volume),
+        ("hibernated VMs with missing memory, which are now stopped", findings.vms_without_memory),
     ):
         if names:
             parts.append(f"{what}: {format_names(names, NAMED)}")

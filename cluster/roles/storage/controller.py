@@ -211,7 +211,7 @@ class Controller:
         for offset, size_bytes, data in blocks:
             if len(data) > size_bytes:
                 raise InvalidInput(
-                    f"the block at {offset} has {len(data)} bytes of data and takes only "
+                    f"the block at {offset} has {len(data)} bytes of data, but its size is only "
                     f"{size_bytes}"
                 )
             sizes[offset] = size_bytes
@@ -267,7 +267,7 @@ class Controller:
             if volume.attachment != attachment:
                 raise Refused(
                     f"volume {index} of VM {vm_id(vm_number)} has attachment {volume.attachment} "
-                    f"here, and {attachment} has ended"
+                    f"here; attachment {attachment} has ended"
                 )
         except FusionError:
             self.refused += 1

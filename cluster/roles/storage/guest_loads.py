@@ -137,11 +137,11 @@ def wanted(message: pb.DiskLoads) -> Wanted:
     try:
         rates = from_message(message.figures, 3)
     except ValueError:
-        raise InvalidInput("disks.figures: these are not three columns of one length") from None
+        raise InvalidInput("disks.figures: must be three columns of equal length") from None
     check_lengths(rows, rates[0])
     reads, writes, weight = rates
     if not (np.isfinite(rates).all() and (rates >= 0).all() and (weight > 0).all()):
-        raise InvalidInput("disks.figures: rates are 0 or more, and weights above 0")
+        raise InvalidInput("disks.figures: rates must be 0 or more, and weights above 0")
     volume = np.zeros(rows, np.int64)
     if message.index:
         check_lengths(rows, message.index)
@@ -158,4 +158,4 @@ def _write_bytes_s(message: pb.DiskLoads) -> Floats:
         rates: Floats = from_message(message.write_bytes_s, 1)[0]
         if ((rates >= 0) & (rates <= MAX_SIZE_BYTES)).all():
             return rates
-    raise InvalidInput("disks.write_bytes_s: give a rate of 0 or more for each volume")
+    raise InvalidInput("disks.write_bytes_s: each volume needs a rate of 0 or more")

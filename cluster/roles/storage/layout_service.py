@@ -63,5 +63,5 @@ class LayoutService(ArrayLayoutsServicer):
         if datastore.volumes or images.memory_images or used_bytes:
             raise Refused(
                 f"datastore {name} is not empty: volumes ({datastore.volumes}), memory images "
-                f"({images.memory_images}) and other files take {format_size(used_bytes)} there"
+                f"({images.memory_images}) and other files use {format_size(used_bytes)}"
             )

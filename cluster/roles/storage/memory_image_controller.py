@@ -60,14 +60,16 @@ class MemoryImageController:
         key, epoch, datastore, parts, total_parts = write
         vm_number = key.vm_number
         if vm_number not in self._volumes:
-            raise NotFound(f"VM {vm_id(vm_number)} has no volumes here; use the array of its first")
+            raise NotFound(
+                f"VM {vm_id(vm_number)} has no volumes here; use the array that holds its first "
+                "volume"
+            )
         self._locks.check(vm_number, epoch)
         if key.snapshot:
             self._snapshots.find(vm_number, key.snapshot)  # which no dropped one is
         elif key.epoch <= epoch:
             raise InvalidInput(
-                f"image_epoch: {key.epoch} is not above {epoch}, the epoch of the VM; epochs "
-                "only rise"
+                f"image_epoch: {key.epoch} must be higher than the VM's epoch, {epoch}"
             )
         sizes = {part.number: part.stored_bytes for part in parts}
         where = self._volumes.datastore(datastore or self._volumes.first_datastore(vm_number))
@@ -90,12 +92,12 @@ class MemoryImageController:
         epoch = self._locks.epoch(vm_number)
         if image_epoch and epoch != image_epoch:
             raise Refused(
-                f"VM {vm_id(vm_number)} has epoch {epoch} here, so its memory image of epoch "
-                f"{image_epoch} is {'void' if epoch > image_epoch else 'not valid yet'}"
+                f"VM {vm_id(vm_number)} is at epoch {epoch} here, so its memory image for epoch "
+                f"{image_epoch} is {'no longer valid' if epoch > image_epoch else 'not valid yet'}"
             )
         image = self.memories.find(key)
         if not image.whole:
-            raise Refused(f"the {key} has {len(image.sizes)} parts, and others are missing")
+            raise Refused(f"the {key} is incomplete: it has only {len(image.sizes)} parts")
         return image
 
     def read(self, key: MemoryImageKey, part: int) -> StoredPart:
@@ -119,8 +121,8 @@ class MemoryImageController:
         epoch = self._locks.epoch(vm_number)
         if epoch <= image_epoch:
             raise Refused(
-                f"VM {vm_id(vm_number)} has epoch {epoch} here: its memory image of epoch "
-                f"{image_epoch} is dropped when a higher epoch begins"
+                f"VM {vm_id(vm_number)} is at epoch {epoch} here: its memory image for epoch "
+                f"{image_epoch} will be dropped when a higher epoch starts"
             )
 
     def lacks_parts(self, vm_number: int, image_epoch: int) -> bool:

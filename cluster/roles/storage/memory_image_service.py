@@ -89,7 +89,7 @@ def _key(request: pb.WriteMemoryRequest | pb.ReadMemoryRequest) -> MemoryImageKe
     """Return the name of the image that a request is about."""
     epoch, snapshot = request.image_epoch, request.snapshot
     if epoch and snapshot:
-        raise InvalidInput("snapshot: give either this or image_epoch")
+        raise InvalidInput("snapshot: specify either this or image_epoch")
     if not 0 < epoch + snapshot <= MAX_SIZE_BYTES:
-        raise InvalidInput("image_epoch: give a number from 1 to 2^63 - 1")
+        raise InvalidInput("image_epoch: must be from 1 to 2^63 - 1")
     return MemoryImageKey(request.vm_number, epoch, snapshot)

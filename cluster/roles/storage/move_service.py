@@ -72,7 +72,7 @@ class MoveService(volume_moves_pb2_grpc.ArrayMovesServicer):
         volume_id, now_s = VolumeId(request.volume.number, request.volume.index), self._clock.now()
         volume = self._controller.volumes.known(volume_id)
         if volume is None:
-            raise Refused(f"there is no volume {volume_id} here")
+            raise Refused(f"volume {volume_id} not found on this array")
         tracked = self._tracked.get(volume_id)
         if tracked is not None and tracked.move > request.move:
             raise Refused(f"volume {volume_id} has a later move than {request.move}")
@@ -115,7 +115,7 @@ class MoveService(volume_moves_pb2_grpc.ArrayMovesServicer):
         volume_id = VolumeId(request.volume.number, request.volume.index)
         tracked = self._tracked.get(volume_id)
         if tracked is None or tracked.since_s != request.since_s:
-            raise NotFound(f"changes of volume {volume_id} are no longer noted")
+            raise NotFound(f"changes to volume {volume_id} are no longer being tracked")
         tracked.read_s = self._clock.now()
         read = partial(self._controller.history.read, tracked.volume)
         if request.HasField("after_change"):

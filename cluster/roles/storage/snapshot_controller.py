@@ -122,7 +122,7 @@ class SnapshotController:
 
     def _memory(self, vm_number: int, snapshot: int, epoch: int, image_epoch: int) -> MemoryImage:
         if image_epoch <= epoch:
-            raise InvalidInput(f"image_epoch: {image_epoch} is not above epoch {epoch}")
+            raise InvalidInput(f"image_epoch: {image_epoch} must be higher than epoch {epoch}")
         return self._images.readable(MemoryImageKey(vm_number, snapshot=snapshot))
 
     def relink(
@@ -155,7 +155,7 @@ class SnapshotController:
         memory: dict[int, MemoryImage] = {}
         for vm_number, epoch, image_epoch in self._rows(order):
             if self._locks.epoch(vm_number) > epoch:
-                raise Refused(f"VM {vm_id(vm_number)} was given up at epoch {epoch}; use a new VM")
+                raise Refused(f"VM {vm_id(vm_number)} was abandoned at epoch {epoch}; use a new VM")
             if image_epoch:
                 memory[vm_number] = self._memory(order.source, order.snapshot, epoch, image_epoch)
         changes = self.snapshots.clone(

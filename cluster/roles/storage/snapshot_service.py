@@ -121,4 +121,4 @@ class SnapshotService(images_pb2_grpc.SnapshotsServicer):
 
 def _check_epochs(*epochs: int) -> None:
     if max(epochs, default=0) > MAX_SIZE_BYTES:
-        raise InvalidInput("epoch: give a number up to 2^63 - 1")
+        raise InvalidInput("epoch: must be at most 2^63 - 1")

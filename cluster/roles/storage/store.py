@@ -107,7 +107,7 @@ class ArrayStore:
 
         Raises ``FusionError`` if it is damaged, or was written by a newer version.
         """
-        title = f"the store of array {array}"
+        title = f"the store for array {array}"
         with opening(stores, name or array, STEPS, title=title) as connection:
             return cls(connection, failed)
 

@@ -54,5 +54,5 @@ class SwapService(ArraySwapFilesServicer):
 
     def _accept(self, order: tuple[int, int]) -> None:
         if order <= self._last:
-            raise Refused("a later request about swap files has arrived already")
+            raise Refused("a newer swap file request has already arrived")
         self._last = order

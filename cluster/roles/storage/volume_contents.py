@@ -108,7 +108,7 @@ class VolumeContents:
         if not volume.owner and volume.attachment == number:
             return
         if number < volume.attachment:
-            raise Refused(f"volume {volume_id} has had number {volume.attachment}")
+            raise Refused(f"volume {volume_id} has already reached attachment {volume.attachment}")
         freed = clear(volume)
         self._volumes.place(volume, 0, 0, number)
         with self._store.transaction():
@@ -164,7 +164,7 @@ class VolumeContents:
         if volume.disk.datastore == datastore:
             return
         if number <= self._snapshots.last(volume_id):
-            raise Refused(f"volume {volume_id} was moved again since")
+            raise Refused(f"volume {volume_id} has since been moved again")
         self.relocate(volume, datastore)
         self._snapshots.raise_last(volume_id, number)
         self._store.layers.raise_last(volume_id, number)
@@ -199,7 +199,7 @@ class VolumeContents:
         if volume is not None and volume.attachment == number:
             return
         if volume is not None or number <= self._snapshots.last(volume_id):
-            raise Refused(f"volume {volume_id} is here already, or has left since")
+            raise Refused(f"volume {volume_id} is already here, or has since been moved away")
         volume = self._volumes.receive(volume_id, disk, number)
         self._snapshots.raise_last(volume_id, number)
         with self._store.transaction():
@@ -212,7 +212,7 @@ class VolumeContents:
         """Delete a volume that another array has now; return the VM that had it, or 0."""
         volume = self._volumes.known(volume_id)
         if volume is not None and volume.attachment > number:
-            raise Refused(f"volume {volume_id} has had number {volume.attachment} since")
+            raise Refused(f"volume {volume_id} has since reached attachment {volume.attachment}")
         owner = 0 if volume is None else volume.owner
         last = max(number, self._snapshots.last(volume_id))
         with self._store.transaction():
@@ -229,5 +229,5 @@ class VolumeContents:
     def _find(self, volume_id: VolumeId) -> Volume:
         volume = self._volumes.known(volume_id)
         if volume is None:
-            raise NotFound(f"there is no volume {volume_id} here")
+            raise NotFound(f"volume {volume_id} not found on this array")
         return volume

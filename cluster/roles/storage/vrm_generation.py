@@ -35,7 +35,7 @@ class VrmGeneration:
     @staticmethod
     def open(stores: Stores, party: str) -> VrmGeneration:
         """Open the record of ``party``. Raises ``FusionError`` if it is damaged."""
-        title = f"the record of the VRM at {party}"
+        title = f"the VRM record on {party}"
         with opening(stores, f"{party}-vrm", _STEPS, title=title) as connection:
             (newest,) = connection.execute("SELECT ifnull(max(generation), 0) FROM vrm").fetchone()
             return VrmGeneration(newest, partial(_write, connection), connection.close)
@@ -67,8 +67,8 @@ class VrmGeneration:
         if generation < self._newest:
             await context.abort(
                 grpc.StatusCode.FAILED_PRECONDITION,
-                f"this comes from VRM generation {generation}, but generation {self._newest} has "
-                "taken over",
+                f"this request is from VRM generation {generation}, but generation {self._newest} "
+                "has taken over",
             )
         if generation > self._newest:
             try:

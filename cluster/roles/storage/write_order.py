@@ -42,8 +42,8 @@ class WriteOrder:
         epoch, last = self._applied.get(volume, (0, 0))
         if order and epoch == write.epoch and order < last:
             raise Refused(
-                f"write {last} to volume {write.volume} of VM {vm_id(write.vm_number)} was applied "
-                f"already, and write {order} would undo it"
+                f"write {last} to volume {write.volume} of VM {vm_id(write.vm_number)} was "
+                f"already applied, and write {order} would undo it"
             )
         act(write)
         if order:
@@ -82,8 +82,8 @@ class MemberOrder:
             last = self._last[vm_number, index] = _Answered(epoch, order)
         if order < last.order:
             raise FusionError(
-                f"request {order} of VM {vm_id(vm_number)} for its volume {index} is ignored, "
-                f"since {last.order} was carried out"
+                f"request {order} from VM {vm_id(vm_number)} for volume {index} was ignored "
+                f"because request {last.order} has already run"
             )
         # Two parts of a guest may send different requests within the same microsecond.
         for earlier, answer in last.answers:

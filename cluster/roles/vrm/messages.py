@@ -227,7 +227,7 @@ def task_once(
     ):
         raise InvalidInput(
             f"request_id: {request_id!r} belongs to task {task.id} ({task.kind} of "
-            f"{task.entity_name}); use a new id for each request"
+            f"{task.entity_name}); use a new ID for each request"
         )
     return task_answer(task or start())
 

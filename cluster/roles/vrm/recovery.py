@@ -17,4 +17,6 @@ def resume_tasks(core: Core) -> None:
             if kind is not None:
                 kind.resume(task)
             else:
-                core.tasks.fail(task, f"{RESTARTED}, and this version has no {task.kind} tasks")
+                core.tasks.fail(
+                    task, f"{RESTARTED}, and this version doesn't support {task.kind} tasks"
+                )

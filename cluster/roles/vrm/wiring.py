@@ -131,7 +131,7 @@ class Wiring:
             return
         else:
             under_way = len(core.tasks.under_way())
-            tasks = f"; {under_way} open tasks continue" if under_way else ""
+            tasks = f"; resuming {under_way} open tasks" if under_way else ""
             core.events.emit(
                 Severity.WARNING,
                 "vrm.restarted",

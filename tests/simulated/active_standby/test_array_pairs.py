@@ -293,5 +293,5 @@ def test_an_alarm_lasts_while_the_witness_is_away(nodes: tuple[str, ...], pairs:
         assert away[0].value == 1
         there.wait(15.0)
         ends = [event.message for event in there.events() if event.kind == "witness.away"]
-        assert ends[len(pairs) :] == [f"the witness answers {pair} again" for pair in pairs]
+        assert ends[len(pairs) :] == [f"{pair} can reach the witness again" for pair in pairs]
         assert not there.world.vrm_facts.part(AlarmLog).active("witness.away")

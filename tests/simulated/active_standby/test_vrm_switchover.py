@@ -111,10 +111,10 @@ def test_requests_at_the_same_time_make_one_switchover() -> None:
 @pytest.mark.parametrize(
     ("fault", "reason"),
     [
-        (lambda it: it.pair.kill(SECOND), "vrm-2 does not answer"),
-        (lambda it: it.pair.processes[SECOND].hang(), "vrm-2 does not answer"),
+        (lambda it: it.pair.kill(SECOND), "vrm-2 is not responding"),
+        (lambda it: it.pair.processes[SECOND].hang(), "vrm-2 is not responding"),
         (lambda it: it.cut(FIRST, SECOND), "no standby"),
-        (lambda it: it.cut(SECOND, ARBITER), "does not reach the witness"),
+        (lambda it: it.cut(SECOND, ARBITER), "can't reach the witness"),
     ],
 )
 def test_a_switchover_that_cannot_succeed_is_refused(
@@ -132,8 +132,8 @@ def test_a_switchover_that_cannot_succeed_is_refused(
     [
         (lambda it: it.pair.lose(FIRST), SECOND),
         (lambda it: it.restart(FIRST), SECOND),
-        (lambda it: it.pair.lose(SECOND), "vrm-1 goes on"),
-        (lambda it: it.set_full(SECOND, True), "vrm-1 goes on"),
+        (lambda it: it.pair.lose(SECOND), "vrm-1 stays active"),
+        (lambda it: it.set_full(SECOND, True), "vrm-1 stays active"),
         (lambda it: it.cut(ARBITER, *VRM_NODES), "did not take over within"),
     ],
 )

@@ -75,7 +75,7 @@ def test_no_member_starts_before_it_has_the_volume():
         with replaced(SharedVolumes, "provide", held):
             world.launch()
             there.site.wait(20.0)
-            with pytest.raises(grpc.aio.AioRpcError, match="has yet to get the volume of guest"):
+            with pytest.raises(grpc.aio.AioRpcError, match="doesn't have the volume of guest"):
                 order(there, "StartVm", "db-1")
             attaches.set()
             there.check_recovered()
@@ -326,10 +326,10 @@ def test_a_switch_waits_for_a_slow_array():
 @pytest.mark.parametrize(
     ("mode", "name", "to", "sentence"),
     [
-        ("failover", "order", "", "there is no guest cluster 'order'"),
+        ("failover", "order", "", "guest cluster 'order' not found"),
         ("failover", "orders", "db-1", "db-1 is active, and only a standby can take over"),
         ("failover", "orders", "web", "'web' is not a member of orders"),
-        ("together", "orders", "", "all members of orders serve together"),
+        ("together", "orders", "", "all members of orders are active"),
     ],
 )
 def test_switches_that_are_refused(mode, name, to, sentence):

@@ -161,7 +161,7 @@ def test_other_vms_cannot_be_stopped_where_that_of_the_manager_could_not_run():
     with simulate("vsphere", 2, vms=vms, vrm={"vms": ["vm-2"]}) as dc:
         dc.fault("host_crash", "h2")
         dc.run("50s")
-        with pytest.raises(Unreachable, match="wait for its return"):
+        with pytest.raises(Unreachable, match="wait for it to come back"):
             dc.vms["vm-1"].stop()
 
 

@@ -353,9 +353,11 @@ def test_a_reset_is_reported_once_across_restarts_of_the_vrm():
 def test_switching_hosts_off_warns_of_the_last_votes():
     with simulate("proxmox", 5) as dc:
         dc.hosts["h5"].off(migrate=True, wait=False)  # no warning, which would be an error
-        with pytest.warns(RuntimeWarning, match="3 of 5 votes, and loses its quorum with any one"):
+        with pytest.warns(
+            RuntimeWarning, match="3 of 5 votes, and will lose quorum if it loses any one"
+        ):
             dc.hosts["h4"].off(force=True)
-        with pytest.warns(RuntimeWarning, match="without h3, .* 2 of 5 votes, and so no quorum"):
+        with pytest.warns(RuntimeWarning, match="without h3, .* 2 of 5 votes, so it has no quorum"):
             dc.hosts["h3"].reboot(force=True, wait=False)
 
 
@@ -389,7 +391,7 @@ def test_the_first_host_comes_on_and_waits_for_the_quorum(boot_s):
             task = order(wait=False)
             dc.run(boot_s + 25)
             assert task.status == "succeeded"
-            assert "waits for the quorum of cluster lab" in task.reason
+            assert "is waiting for quorum in cluster lab" in task.reason
         assert not dc.hosts["h2"].on().reason
         dc.run("20s")
         assert [host.state for host in dc.hosts] == ["normal", "normal", "powered-off"]
@@ -403,5 +405,5 @@ def test_one_of_two_hosts_reboots_and_waits_for_the_other():
         dc.run("4m")
         assert list(resets(dc)) == ["h2"]
         assert task.status == "succeeded"
-        assert "waits for the quorum" in task.reason
+        assert "waiting for quorum" in task.reason
         assert [host.state for host in dc.hosts] == ["normal", "normal"]

@@ -39,7 +39,7 @@ def create(here: Site) -> vrm_pb2.Task:
 def test_no_new_vm_gets_the_capacity_for_vms_that_wait_for_a_restart() -> None:
     with site(datacenter()) as here:
         lose_pinned(here)
-        with pytest.raises(grpc.aio.AioRpcError, match="would not keep enough failover capacity"):
+        with pytest.raises(grpc.aio.AioRpcError, match="would not have enough failover capacity"):
             create(here)
         here.world.run(here.world.supply.on("cna-01"))
         here.settle()

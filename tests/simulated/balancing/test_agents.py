@@ -122,7 +122,7 @@ def test_an_agent_that_fails_raises_an_alarm_until_it_decides_again(
         assert alarms.active == set()
         assert [each.message for each in place.events() if each.kind == "cluster.policy"] == [
             "policy agents.py:FailsAtFirst failed: KeyError: 'question 1' (line 19)",
-            "the policy of cluster c decides again",
+            "the policy for cluster c is working again",
         ]
 
 
@@ -131,7 +131,7 @@ def test_a_run_counts_the_failures_of_agents(tmp_path: Path) -> None:
     assert [each.times for each in outcome.policy_failures] == [1, 1, 1]
     lines = [line for line in outcome_lines(outcome) if line.startswith("policies")]
     assert len(lines) == 3
-    assert "a built-in policy decided once: policy agents.py:FailsAtFirst" in lines[0]
+    assert "fell back to a built-in policy once: policy agents.py:FailsAtFirst" in lines[0]
 
 
 def test_an_agent_plans_the_cluster(tmp_path: Path) -> None:

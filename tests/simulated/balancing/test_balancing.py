@@ -124,12 +124,12 @@ def test_settings_change_at_runtime_and_survive_a_restart() -> None:
 @pytest.mark.parametrize(
     ("fields", "values", "named"),
     [
-        (["balancing.levels"], {"levels": [2] * 24}, "no level 2"),
+        (["balancing.levels"], {"levels": [2] * 24}, "invalid level 2"),
         (["balancing.levels"], {"levels": [5]}, "24 are needed"),
         (["balancing.criterion"], {"criterion": "luck"}, "'luck' is not possible"),
         (["balancing.interval_s"], {"interval_s": 1.0}, "too short"),
-        (["balancing.overload"], {"overload": "mde"}, "overload: there is no policy 'mde'"),
-        (["balancing.colour"], {}, "is not a setting"),
+        (["balancing.overload"], {"overload": "mde"}, "overload: unknown policy 'mde'"),
+        (["balancing.colour"], {}, "unknown setting"),
         ([], {}, "mask: empty"),
     ],
 )

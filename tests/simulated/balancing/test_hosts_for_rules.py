@@ -39,12 +39,12 @@ def test_a_host_is_switched_on_for_a_rule_and_the_next_one_if_it_fails() -> None
         rule = demanding(cluster)
         cluster.place.until(lambda: recommended(cluster, "power-on"), "a host to be requested")
         (first,) = recommended(cluster, "power-on")
-        assert first.why == f"host {first.host} on: rule licence requires it"
+        assert first.why == f"power on host {first.host}: rule licence requires it"
         assert first.reason == "rule"
         cluster.place.wait(10.0)
         cluster.run()  # another plan while the host boots
         assert len(recommended(cluster, "power-on")) == 1
-        assert f"vm-0 waits for host {first.host}, which boots" in cluster.state().rules[0].why
+        assert f"vm-0 is waiting for host {first.host} to boot" in cluster.state().rules[0].why
         cluster.place.world.kill_host(first.host)
         cluster.place.until(lambda: cluster.hosts()["vm-0"] in rule.hosts, "the VM to move")
         _, second = recommended(cluster, "power-on")
@@ -65,7 +65,7 @@ def test_manual_power_management_recommends_the_host() -> None:
         cluster.place.wait(INTERVAL_S)
         (waiting,) = recommended(cluster, "power-on")
         assert (waiting.state, waiting.reason) == ("open", "rule")
-        assert "has to be switched on" in cluster.state().rules[0].why
+        assert "to be powered on" in cluster.state().rules[0].why
         cluster.apply(waiting.number)
         cluster.place.until(lambda: cluster.hosts()["vm-0"] in rule.hosts, "the VM to move")
 

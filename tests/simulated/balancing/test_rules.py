@@ -124,7 +124,7 @@ def test_a_vm_that_migrates_counts_on_both_hosts() -> None:
         create.spec.CopyFrom(place.vms()["db-0"].spec)
         create.spec.name = "db-9"
         refused = place.end(place.ask(lambda: place.vrm.CreateVm(create)))
-        assert "2 may not run it (rule spread" in refused.reason
+        assert "2 can't run it (rule spread" in refused.reason
         assert place.end(task).status == SUCCEEDED
         place.order(lambda: place.vrm.StartVm(vrm_pb2.VmOrder(vm="db-9")))
         assert place.vms()["db-9"].host == source

@@ -78,7 +78,7 @@ def test_a_vm_migrates_to_a_host_on_standby_if_no_other_has_room(named: bool) ->
         assert all(check.passed for check in planned.checks)
         task = migrate(here, "web-0", order.host)
         here.wait(BOOT_S / 2)
-        assert reason(here, task) == "no host in use can take it; waits for host cna-01"
+        assert reason(here, task) == "no active host can take it; waiting for host cna-01"
         assert here.end(task).status == SUCCEEDED
         assert here.vms()["web-0"].host == "cna-01"
         here.settle()
@@ -137,7 +137,7 @@ def test_vms_that_rules_keep_together_get_one_host() -> None:
 def test_no_host_is_switched_on_so_that_another_can_go_on_standby() -> None:
     with managed(hosts=3, vms=6) as (here, power):
         put_on_standby(here, power, free := "cna-03")  # three VMs fit on each of the others
-        with pytest.raises(Refused, match="cannot be emptied"):
+        with pytest.raises(Refused, match="can't be evacuated"):
             power.put_on_standby(here, here.vms()["web-0"].host)
         assert standby(here) == [free]
 
@@ -211,7 +211,7 @@ def test_a_host_stays_on_until_the_vm_that_it_was_switched_on_for_arrives() -> N
         put_on_standby(here, power, "cna-01")
         tasks = [migrate(here, f"web-{n}") for n in range(2)]
         here.until(lambda: here.host_states()["cna-01"] == NORMAL, "the host to be on")
-        with pytest.raises(Refused, match="about to get VMs"):
+        with pytest.raises(Refused, match="about to receive VMs"):
             power.put_on_standby(here, "cna-01")
         for task in tasks:
             assert here.end(task).status == SUCCEEDED

@@ -104,7 +104,7 @@ def test_a_host_goes_on_standby_without_its_vms_and_stays_there() -> None:
 def test_a_host_that_admission_control_needs_stays_on(cluster: ClusterSpec) -> None:
     with managed(hosts=3, cluster=cluster) as (here, power):
         # Three VMs of 5 GiB fit on each host: two hosts and one to spare for four VMs.
-        with pytest.raises(Refused, match="without cna-01, cluster production would not keep"):
+        with pytest.raises(Refused, match="without cna-01, cluster production would not have"):
             power.put_on_standby(here, "cna-01")
         assert here.host_states()["cna-01"] == NORMAL
 
@@ -116,7 +116,7 @@ def test_a_host_is_kept_if_another_dies_while_its_vms_leave() -> None:
         (task,) = power.put_on_standby(here, "cna-01")
         ended = here.end(task)
         assert ended.status == CANCELLED
-        assert ended.reason.startswith("cancelled by high availability: host cna-01 is in use")
+        assert ended.reason.startswith("cancelled by high availability: host cna-01 is in service")
         assert here.host_states()["cna-01"] == NORMAL
         here.settle()
 
@@ -127,7 +127,7 @@ def test_a_host_that_is_being_emptied_is_kept_for_lost_vms() -> None:
         here.world.kill_host("cna-02")
         ended = here.end(task)
         assert ended.status == CANCELLED
-        assert ended.reason.startswith("cancelled by high availability: host cna-01 is in use")
+        assert ended.reason.startswith("cancelled by high availability: host cna-01 is in service")
         assert "host.requested" not in kinds(here)
         here.settle()
 
@@ -173,7 +173,7 @@ def test_a_vm_that_only_a_host_on_standby_can_take_starts_there() -> None:
         task = start_large(here)
         here.wait(BOOT_S / 2)
         (waiting,) = [each for each in here.tasks() if each.id == task.id]
-        assert waiting.reason == "no host in use has room; waits for host cna-01"
+        assert waiting.reason == "no active host has room; waiting for host cna-01"
         assert here.end(task).status == SUCCEEDED
         assert here.vms()["large"].host == "cna-01"
         assert standby(here) == []
@@ -239,7 +239,7 @@ def test_a_stop_ends_the_wait_for_a_host() -> None:
         stop = vrm_pb2.VmOrder(vm="large", mode=common_pb2.STOP_MODE_FORCE)
         stopped = here.order(lambda: here.vrm.StopVm(stop))
         assert stopped.ended_s - stopped.started_s < 1.0
-        assert "by a later request" in here.end(starting).reason
+        assert "because of a later request" in here.end(starting).reason
         assert here.vms()["large"].state == common_pb2.VM_STATE_STOPPED
 
 

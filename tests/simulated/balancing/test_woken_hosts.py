@@ -35,6 +35,6 @@ def test_a_host_that_lost_vms_need_is_shown_with_its_reason() -> None:
         here.settle()
         (woken,) = woken_hosts(here.events(), 0.0, 1e6)
         assert (woken.reason, woken.outcome) == ("room", "done")
-        assert "no host in use has room" in woken.why
+        assert "no active host has room" in woken.why
         assert BOOT_S <= woken.ended_s - woken.began_s < BOOT_S + 10.0
         assert switched_on(here) == 1

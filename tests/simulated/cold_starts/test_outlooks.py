@@ -35,7 +35,7 @@ RETURNING = {
 ENDLESS = {
     "too late": (
         [DB, APP | {"boot_needs_timeout": "25s"}],
-        "app waits for db (it gives up after 25s)",
+        "app waits for db (it will give up after 25s)",
     ),
     "need without HA": ([DB | {"ha": False}, APP], "app waits for db (vms.boot_needs)"),
     "cycle": (

@@ -165,7 +165,7 @@ def test_a_standby_obeys_later_rules() -> None:
         after = site.until_protected()
         assert after.primary == before.primary
         assert after.standby not in (there, after.primary)
-        assert any("would break rule apart" in text for text in site.events("vm.unprotected"))
+        assert any("would violate rule apart" in text for text in site.events("vm.unprotected"))
         assert site.lost() == 0
 
 
@@ -302,7 +302,7 @@ def test_hosts_have_few_protected_vms() -> None:
         pairs = Protected(world).pairs()
     assert sum(pair.phase == PROTECTED for pair in pairs) == 1
     reasons = [pair.reason for pair in pairs if pair.phase != PROTECTED]
-    assert any("below the limits" in reason or "its limit of 1" in reason for reason in reasons)
+    assert any("within the limits" in reason or "its limit of 1" in reason for reason in reasons)
     assert any("has 3 vCPUs" in reason for reason in reasons)
 
 
@@ -379,7 +379,7 @@ def test_a_vm_can_leave_for_the_host_of_an_incomplete_standby() -> None:
         assert site.maintain(before.primary).status == vrm_pb2.TASK_STATUS_SUCCEEDED
         after = site.pair()
         assert (after.primary, after.takeovers) == (pair.standby, 0)
-        assert "did not migrate" not in " ".join(site.events("vm.migrate"))
+        assert "failed to migrate" not in " ".join(site.events("vm.migrate"))
         assert site.lost() == 0
 
 

@@ -55,16 +55,16 @@ def test_impossible_standbys_are_refused() -> None:
         before, here = there.vms(), there.vms()["web"].host
         for found, words in (
             (refusal(there, "stopped"), "is stopped, and only running VMs can have a standby"),
-            (refusal(there, "moving"), "is migrating; wait until it has arrived"),
-            (refusal(there, "gpu"), "uses a GPU of its host cannot have a standby"),
-            (refusal(there, "pinned"), "is pinned to cna-01 cannot have a standby"),
-            (refusal(there, "protected"), "is protected already"),
-            (refusal(there, "diskless"), "has no volume"),
+            (refusal(there, "moving"), "is migrating; wait for the migration to finish"),
+            (refusal(there, "gpu"), "uses a host GPU can't have a standby"),
+            (refusal(there, "pinned"), "is pinned to cna-01 can't have a standby"),
+            (refusal(there, "protected"), "is already protected"),
+            (refusal(there, "diskless"), "has no volumes"),
             (refusal(there, "wbe"), "did you mean web"),
-            (refusal(there, "web", host=here), f"is on {here} already"),
-            (refusal(there, "web", host="cna-99"), "there is no host 'cna-99'"),
-            (refusal(there, "web", settings=PairSettings(0.001, 0.5)), "write 10ms to 10s"),
-            (refusal(there, "web", settings=PairSettings(0.3, 0.5)), "write at least 600ms"),
+            (refusal(there, "web", host=here), f"is already on {here}"),
+            (refusal(there, "web", host="cna-99"), "host 'cna-99' not found"),
+            (refusal(there, "web", settings=PairSettings(0.001, 0.5)), "must be from 10ms to 10s"),
+            (refusal(there, "web", settings=PairSettings(0.3, 0.5)), "must be from 600ms"),
         ):
             assert words in found
         after = there.vms()

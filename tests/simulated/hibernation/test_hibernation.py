@@ -118,14 +118,14 @@ def settled(there: Site) -> None:
 
 def test_start_wakes_and_other_requests_are_refused() -> None:
     with served() as there:
-        assert "is running, so wake is not possible" in refusal(there, "WakeVm")
+        assert "can't wake VM .* while it is running" in refusal(there, "WakeVm")
         hibernation = there.ask(lambda: there.vrm.HibernateVm(order("hibernate")))
         busy = f"is busy with task {hibernation.id} (vm.hibernate)"
         for method in ("HibernateVm", "WakeVm", "StopVm", "DeleteVm", "StartVm", "PauseVm"):
             assert busy in refusal(there, method)
         assert there.end(hibernation).status == vrm_pb2.TASK_STATUS_SUCCEEDED
         for method in ("HibernateVm", "StopVm", "ResumeVm"):
-            assert "is hibernated, so" in refusal(there, method)
+            assert "while it is hibernated" in refusal(there, method)
         task = there.order(lambda: there.vrm.StartVm(order("start")))
         assert task.kind == "vm.wake"
         assert there.ask(lambda: there.vrm.StartVm(order("start"))).id == task.id, "a repetition"
@@ -137,8 +137,8 @@ def test_a_vm_with_a_gpu_or_without_a_guest_is_refused() -> None:
     with_gpu = replace(plain.vms[0], spec=replace(plain.vms[0].spec, gpu="gpu-0"))
     off = replace(plain.vms[1], start=False)
     with site_of(replace(plain, vms=(with_gpu, off), clients=())) as there:
-        assert "whose memory cannot be stored" in refusal(there, "HibernateVm")
-        assert "is stopped, so hibernate is not possible" in refusal(there, "HibernateVm", "other")
+        assert "and GPU memory can't be saved" in refusal(there, "HibernateVm")
+        assert "can't hibernate VM .* while it is stopped" in refusal(there, "HibernateVm", "other")
 
 
 @contextmanager
@@ -313,7 +313,7 @@ def test_a_vm_keeps_its_memory_if_an_earlier_wake_is_granted() -> None:
     with served(Durability.RAM) as there, replaced(waking, "request_hand_over", make):
         hibernate(there)
         first = there.end(there.ask(lambda: there.vrm.WakeVm(order("wake"))))
-        assert "was lost before it had the VM" in first.reason
+        assert "was lost before it had loaded the VM" in first.reason
         wake(there, "again")
         vm = there.vms()["web"]
         assert vm.state == RUNNING

@@ -74,8 +74,8 @@ def test_vms_hibernate_and_wake_at_their_times() -> None:
         assert states(there) == {HIBERNATED}
         there.until(lambda: states(there) == {RUNNING}, "the VMs to wake")
         assert reports(there) == [
-            "4 VMs of web are hibernated: planned for mon 20:00",
-            "4 VMs of web are awake: planned for mon 20:03",
+            "4 VMs in web are hibernated: scheduled for mon 20:00",
+            "4 VMs in web are awake: scheduled for mon 20:03",
         ]
         assert not [event for event in there.events() if event.kind in ("vm.hibernate", "vm.wake")]
         there.settle()
@@ -121,7 +121,7 @@ def test_vms_of_a_lost_host_hibernate_after_their_restart() -> None:
         there.world.kill_host(there.vms()["desk-0"].host)
         there.until(lambda: states(there) == {HIBERNATED}, "the VMs to hibernate")
         (waiting, _) = reports(there)
-        assert "not hibernated yet, planned for mon 20:00; desk-" in waiting
+        assert "not hibernated yet (scheduled for mon 20:00); desk-" in waiting
         assert there.found == []
 
 
@@ -149,7 +149,7 @@ def test_idle_vms_hibernate() -> None:
         until_s(there, 200.0)
         vms = there.vms()
         assert [vms[f"desk-{n}"].state == RUNNING for n in range(4)] == [True, False, False, False]
-        assert reports(there) == ["3 VMs of web are hibernated: idle"]
+        assert reports(there) == ["3 VMs in web are hibernated: idle"]
 
 
 def test_a_vm_with_clients_is_not_idle() -> None:

@@ -21,7 +21,7 @@ def test_a_host_on_standby_is_switched_on_for_a_wake_without_room() -> None:
         task = here.ask(lambda: here.vrm.WakeVm(vrm_pb2.VmOrder(request_id="wake", vm="web-0")))
         here.wait(BOOT_S / 2)
         (waiting,) = [each for each in here.tasks() if each.id == task.id]
-        assert waiting.reason == "no host in use has room; waits for host cna-01"
+        assert waiting.reason == "no active host has room; waiting for host cna-01"
         here.world.kill_vrm()
         here.world.run(here.world.start_vrm())
         assert here.end(task).status == SUCCEEDED

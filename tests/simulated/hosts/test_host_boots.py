@@ -71,7 +71,7 @@ def test_a_host_can_be_switched_off_while_it_boots(here: Site) -> None:
     assert here.end(switch(here, "cna-01", vrm_pb2.POWER_ACTION_OFF)).status == SUCCEEDED
     coming = here.end(coming)
     assert coming.status == vrm_pb2.TASK_STATUS_CANCELLED
-    assert "host cna-01 was switched off while it booted" in coming.reason
+    assert "host cna-01 was powered off while booting" in coming.reason
     here.wait(2 * BOOT_S)
     assert here.host_states()["cna-01"] == OFF
 
@@ -81,7 +81,7 @@ def test_a_host_that_dies_while_it_boots_is_faulty(here: Site) -> None:
     here.wait(BOOT_S / 2)
     here.world.run(here.world.supply.off("cna-01"))  # power control does not tell the VRM
     ended = here.end(task)
-    assert ended.reason == "host cna-01 lost its power while it booted"
+    assert ended.reason == "host cna-01 lost power while booting"
     assert ended.ended_s - ended.started_s < BOOT_S
     assert here.host_states()["cna-01"] == FAULTY
     here.settle()

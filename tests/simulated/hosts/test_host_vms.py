@@ -180,9 +180,9 @@ def test_it_neither_migrates_nor_gets_ha():
     with simulate() as dc:
         vm = dc.vms["cvm1"]
         assert vm.belongs_to_host
-        with pytest.raises(FusionError, match="never migrates"):
+        with pytest.raises(FusionError, match="can't migrate"):
             vm.migrate(with_disks=True)
-        with pytest.raises(FusionError, match="restarts on no other"):
+        with pytest.raises(FusionError, match="can't restart on another host"):
             vm.set(ha=True)
 
 

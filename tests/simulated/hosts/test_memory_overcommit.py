@@ -118,7 +118,7 @@ def test_guests_wait_for_an_array_that_has_their_pages(desktops: Datacenter) -> 
         there.world.kill_array("san-1")
         there.wait(7.0)
         held = [event.message for event in there.events() if event.kind == "vm.held"]
-        assert sum("san-1 does not return them" in message for message in held[:14]) == 14
+        assert sum("san-1 is not returning them" in message for message in held[:14]) == 14
         assert not any("boss" in message for message in held[:14])  # until its lease ends
         there.world.run(there.world.start_array("san-1"))
         there.settle()

@@ -24,7 +24,7 @@ def test_an_evacuation_fails_at_once_if_lost_vms_need_its_room(order):
         dc.run("15s")
         assert down(dc) == []
         assert (task.status, dc.hosts["h1"].state) == ("failed", "normal")
-        assert "VMs wait for a restart" in task.reason
+        assert "VMs waiting for a restart" in task.reason
 
 
 def test_a_slow_shutdown_gives_way_too():

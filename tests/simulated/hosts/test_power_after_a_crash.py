@@ -22,6 +22,6 @@ def test_it_boots_and_its_vms_run_again(after_s: float) -> None:
 
 def test_a_host_that_has_power_is_refused() -> None:
     with simulate(stored([disk_vm("a")], hosts=1)) as dc:
-        with pytest.raises(Refused, match="it has power; reboot it to restart it"):
+        with pytest.raises(Refused, match="it is already on; to restart it, reboot it"):
             dc.hosts["cna-01"].on()
         assert dc.vms["a"].state == "running"

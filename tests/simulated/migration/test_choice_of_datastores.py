@@ -70,7 +70,7 @@ def test_the_choice_outlasts_a_restart_of_the_vrm():
 def test_a_refusal_counts_the_space_that_other_vms_take():
     with Datacenter.simulate(estate([2, 8], [5], [5], [5])) as dc:
         [refusal] = dc.hosts.roll_maintenance("h1", with_disks=True, dry_run=True).refusals
-        assert refusal.summary == "lacks 7 GiB of local disk space for 2 VMs"
+        assert refusal.summary == "needs another 7 GiB of local disk space for 2 VMs"
         assert "storage.local" in refusal.reason
         assert "--to" not in refusal.reason
         [refusal] = dc.hosts.roll_maintenance("h1", dry_run=True).refusals

@@ -87,7 +87,7 @@ def test_forecast_and_result_have_the_throttle(profile, share):
         dc.vms["v1"].migrate()
         assert forecast.throttle_share == dc.migrations[0].progress.throttle_share == share
         assert forecast.used_bytes == pytest.approx(0.9 * forecast.memory_bytes)
-        naming_it = [it.kind for it in dc.events if "slowed down by up to" in it.message]
+        naming_it = [it.kind for it in dc.events if "throttled by up to" in it.message]
         assert naming_it == (["vm.migrate"] if share else [])
 
 

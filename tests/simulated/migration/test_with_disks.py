@@ -28,7 +28,7 @@ from tests.support.worlds.simulations import simulate, violations, world_of
 def test_maintenance_needs_the_option_and_leaves_nothing_on_the_host() -> None:
     with Datacenter.simulate(keys()) as dc:
         host, vm = dc.hosts["h1"], dc.vms["v1"]
-        with pytest.raises(Refused, match=r"ssd\.h1, a local datastore of h1.*--with-disks"):
+        with pytest.raises(Refused, match=r"h1's local datastore ssd\.h1.*--with-disks"):
             host.enter_maintenance()
         with pytest.raises(InvalidInput):
             host.enter_maintenance(shut_down=True, with_disks=True)

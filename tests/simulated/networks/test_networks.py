@@ -149,7 +149,10 @@ def test_a_stopped_vm_gets_another_network_card(dc: Datacenter) -> None:
         ),
         ({"security_groups": ["db"]}, "vm.nics[0].security_groups: 'db' is not a security group"),
         ({"port_group": "db", "address": "10.0.0.1"}, "vm.nics[0].address: port group db has no"),
-        ({"port_group": "web", "address": "10.0.10.2"}, "10.0.10.2 is the address of another port"),
+        (
+            {"port_group": "web", "address": "10.0.10.2"},
+            "10.0.10.2 is already used by another port",
+        ),
     ],
 )
 def test_a_vm_with_a_wrong_network_card_is_not_created(

@@ -23,7 +23,7 @@ def test_separated_vms_raise_an_alarm_until_they_are_together_again() -> None:
 
         other = next(host for host in dc.hosts if host.name != first)
         source.migrate(other)
-        assert mirror.problem == f"port web-2.0 is on host {first}, and web-1.0 on {other}"
+        assert mirror.problem == f"port web-2.0 is on host {first}, but web-1.0 is on {other}"
         dc.wait_until(lambda: alarms() == ["probe"])
         dc.fault("vrm_crash").heal()
         settle(dc)
@@ -34,7 +34,7 @@ def test_separated_vms_raise_an_alarm_until_they_are_together_again() -> None:
         probe.stop()
         assert mirror.problem is None  # a VM that is off gets nothing, wherever it was
         probe.delete()
-        assert mirror.problem == "there is no port web-2.0 any more"
+        assert mirror.problem == "port web-2.0 no longer exists"
         dc.wait_until(lambda: alarms() == ["probe"])
         mirror.remove()
         dc.wait_until(lambda: not alarms())

@@ -45,7 +45,7 @@ def test_no_alarm_promises_a_rebuild_that_a_second_death_prevents():
         assert alarms(dc) == {"datastore.degraded", "datastore.blocked"}
         assert not [alarm for alarm in dc.alarms if "rebuil" in alarm.message]
         promise, withdrawal = (it.message for it in dc.events if it.kind == "datastore.rebuild")
-        assert "a rebuild begins after 10m" in promise
+        assert "a rebuild starts once a host has been missing for 10m" in promise
         assert "no quorum" in withdrawal
         assert not [event for event in dc.events if "array tank" in event.message]
 

@@ -74,7 +74,7 @@ def test_a_removal_rebuilds_first_across_a_restart_of_the_vrm():
 def test_a_removal_whose_data_does_not_fit_is_refused():
     with pooled(4, used="1TiB") as dc:
         dc.hosts["h4"].enter_maintenance()
-        with pytest.raises(Refused, match="does not fit"):
+        with pytest.raises(Refused, match="would fill the remaining disks"):
             dc.hosts["h4"].remove()
         assert dc.datastores["tank"].rebuild == "waiting"
 
@@ -104,9 +104,9 @@ def test_a_pool_that_needs_all_hosts_refuses_a_roll():
 
 def test_the_layout_of_a_pool_does_not_change():
     with pooled() as dc:
-        with pytest.raises(Refused, match="disks of hosts"):
+        with pytest.raises(Refused, match="made up of host disks"):
             dc.datastores["tank"].expand("9TiB")
-        with pytest.raises(Refused, match="disks of hosts"):
+        with pytest.raises(Refused, match="made up of host disks"):
             dc.datastores.create("more", "1TiB")
 
 

@@ -106,13 +106,13 @@ def test_a_rebuild_replaces_no_monitor():
         dc.hosts["h1"].enter_maintenance()
         dc.run(10)
         tank = dc.datastores["tank"]
-        assert (tank.condition, tank.reason) == ("healthy", "its 3 monitors lack h1")
+        assert (tank.condition, tank.reason) == ("healthy", "its 3 monitors are missing h1")
         plans = [dc.hosts.roll_maintenance([host], dry_run=True) for host in ("h2", "h4")]
         assert [plan.passed for plan in plans] == [False, True]
         assert max(gaps(dc).values()) < 3
         crash(dc, "h2")
         dc.run(10)
-        with pytest.raises(Refused, match="no quorum"):
+        with pytest.raises(Refused, match="don't have the quorum"):
             dc.hosts["h1"].remove()
 
 

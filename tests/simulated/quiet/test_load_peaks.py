@@ -65,7 +65,7 @@ def test_a_long_experiment_skips_the_time_around_a_peak(tmp_path):
 
 
 def test_a_long_experiment_is_refused_if_a_wave_delays_responses(tmp_path):
-    with pytest.raises(Refused, match="changing CPU loads delay the responses of VM db"):
+    with pytest.raises(Refused, match="changing CPU loads affect VM db's response times"):
         run_of(tmp_path, with_path("scheduler", WAVE), duration="30d")
 
 

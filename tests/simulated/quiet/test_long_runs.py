@@ -42,7 +42,7 @@ WAVES = [{**vm, "vcpus": 8, "workload": SHOP["vms"][0]["workload"]} for vm in BA
     [
         (
             {"vms": WAVES, "hosts": [{**SHOP["hosts"][0], "numa_nodes": 2}]},
-            "cluster default balances changing loads on NUMA hosts",
+            "cluster default is balancing changing loads on NUMA hosts",
         ),
         ({"second_site": {"name": "lyon"}}, "there is a second site"),
     ],

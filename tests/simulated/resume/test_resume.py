@@ -412,7 +412,7 @@ def test_an_older_store_of_the_vrm_is_found_without_a_hint() -> None:
     with resumed(torn("vrm", complete=True)) as there:
         message = events_since_resume(there)[0].message
         assert "volumes without a VM: vol-00000012 on san-1" in message
-        assert "without their memory, which are stopped: asleep" in message
+        assert "with missing memory, which are now stopped: asleep" in message
         create(there, "new")
         assert there.vms()["new"].id == "i-00000013"
         state = WorldState.of(there.world)

@@ -42,7 +42,7 @@ def test_a_cluster_that_passes_is_rolled_alone(dc):
 def test_mistaken_choices_roll_nothing(dc):
     for hosts, cluster, error, words in [
         ("free", None, NotFound, "--cluster free"),
-        ("a1", "free", NotFound, "no host of cluster free"),
+        ("a1", "free", NotFound, "no host in cluster free"),
         ("*", "fre", NotFound, "free"),
         ("*", "", InvalidInput, "cluster"),
         ("*", [], InvalidInput, "cluster"),

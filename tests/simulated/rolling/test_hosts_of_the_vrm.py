@@ -36,7 +36,7 @@ def follow(dc, task):
 def test_a_roll_keeps_one_vrm_running_and_takes_its_planned_time(binding):
     with lab(binding) as dc:
         plan, began_s = dc.hosts.roll_maintenance(dry_run=True), dc.now
-        assert any("management is down for 30s" in note for note in plan.notes)
+        assert any("management will be down for 30s" in note for note in plan.notes)
         task = dc.hosts.roll_maintenance(wait=False)
         assert follow(dc, task) == 1
         assert task.status == "succeeded"

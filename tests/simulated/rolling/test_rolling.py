@@ -230,7 +230,7 @@ def test_an_added_host_has_its_turn():
         (lambda dc: dc.hosts["h4"].crash(), "h4 is faulty"),
         (lambda dc: dc.hosts["h1"].enter_maintenance(), "h1 is in maintenance"),
         (lambda dc: dc.hosts["h1"].off(migrate=True), "h1 is powered off"),
-        (lambda dc: dc.hosts.roll_maintenance("h4", work="1h", wait=False), "under way"),
+        (lambda dc: dc.hosts.roll_maintenance("h4", work="1h", wait=False), "in progress"),
     ],
 )
 def test_states_that_refuse_a_roll(prepare, word):

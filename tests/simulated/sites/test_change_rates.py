@@ -133,7 +133,7 @@ def test_a_failed_limit_names_the_rate_of_changes_and_gets_a_faster_line(tmp_pat
     )
     for finding in evidence.verdict.findings:
         assert finding.judgement == "fail"
-        assert "Mbit/s, which is more than the 80 Mbit/s of the line" in observed_behind(
+        assert "Mbit/s, which is more than the site link's 80 Mbit/s" in observed_behind(
             finding, evidence.run
         )
     *_, remedy = candidates_for(load_experiment(str(tmp_path / "x.yaml")), evidence)

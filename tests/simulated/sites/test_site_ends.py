@@ -43,7 +43,7 @@ def test_a_site_that_returns_keeps_its_old_vms_stopped(restart, keep):
         assert (groups_at(lyon), running(lyon), running(paris)) == ([], SHOP, set())
         assert (role(paris), group_at(paris).other_ended) == ("overtaken", True)
         back = pb.FailOverGroupRequest(group=GROUP, discard=True)
-        with pytest.raises(grpc.aio.AioRpcError, match="lyon has ended group shop"):
+        with pytest.raises(grpc.aio.AioRpcError, match="lyon has unprotected group shop"):
             send(paris, SitesStub, "FailOverGroup", back)
         if keep:
             group(paris).unprotect(at="paris", force=True)

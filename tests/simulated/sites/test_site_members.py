@@ -55,23 +55,28 @@ def test_what_would_break_a_group_is_refused_with_the_reason() -> None:
         mapped = [pb.PortGroupPair(here="db", there="data")]
         for site, method, request, reason in (
             (paris, protect, protection("web-2", group="more"), "has a standby on another host"),
-            (paris, protect, protection("db", group="more"), "is in group shop already"),
+            (paris, protect, protection("db", group="more"), "is already in group shop"),
             (paris, protect, protection("mail-*"), "vms: no VM matches 'mail-*'"),
             (
                 paris,
                 protect,
                 protection("db", order=["web-*"]),
-                "order: no VM of the group matches",
+                "order: no VM in the group matches",
             ),
-            (paris, protect, protection("db", interval_s=1.0), "every 10 s to 7 days"),
-            (paris, protect, protection("db", port_groups=mapped), "lyon: VM db: there is no port"),
+            (paris, protect, protection("db", interval_s=1.0), "must be from 10 s to 7 days"),
+            (
+                paris,
+                protect,
+                protection("db", port_groups=mapped),
+                "lyon: VM db: port group 'data' not found",
+            ),
             (
                 paris,
                 protect,
                 protection("web-1", port_groups=mapped),
-                "no VM of the group is in 'db'",
+                "none of the group's VMs are in 'db'",
             ),
-            (lyon, protect, protection("db"), "is served by paris"),
+            (lyon, protect, protection("db"), "is active at paris"),
             (
                 paris,
                 (FaultToleranceStub, "ProtectVm"),
@@ -79,8 +84,8 @@ def test_what_would_break_a_group_is_refused_with_the_reason() -> None:
                 "is in group shop",
             ),
             (paris, (VrmStub, "DeleteVm"), vrm_pb2.VmOrder(vm="web-1"), "is in group shop"),
-            (lyon, (VrmStub, "StartVm"), vrm_pb2.VmOrder(vm="db"), "which paris serves"),
-            (lyon, (VrmStub, "DeleteVm"), vrm_pb2.VmOrder(vm="db"), "which paris serves"),
+            (lyon, (VrmStub, "StartVm"), vrm_pb2.VmOrder(vm="db"), "which is active at paris"),
+            (lyon, (VrmStub, "DeleteVm"), vrm_pb2.VmOrder(vm="db"), "which is active at paris"),
             (
                 paris,
                 (SitesStub, "TestGroup"),
@@ -136,14 +141,14 @@ def test_the_address_of_a_vm_that_was_just_created_is_not_free() -> None:
         first, request = like_web(paris, "first"), like_web(paris, "second")
         request.spec.vnics[0].address = "10.0.10.4"
         send(paris, VrmStub, "CreateVm", first)
-        with pytest.raises(grpc.aio.AioRpcError, match="address of another port"):
+        with pytest.raises(grpc.aio.AioRpcError, match="already used by another port"):
             send(paris, VrmStub, "CreateVm", request)
 
 
 def test_a_start_waits_for_a_vm_whose_port_is_closed() -> None:
     with paired_sites(checked=False) as (paris, lyon):
         lyon.net.ports["db"].close()
-        with pytest.raises(TaskFailed, match="there is no answer from db"):
+        with pytest.raises(TaskFailed, match="there is no response from db"):
             group(paris).fail_over()
         assert violations(paris, settled=True) == []
 

@@ -95,7 +95,7 @@ def test_a_vm_without_the_volume_of_its_client_holds_the_start_up():
         paris.volumes["vol-00000001-1"].detach()
         protect(paris, every=60.0)
         await_copy(lyon)
-        with pytest.raises(TaskFailed, match="there is no answer from db"):
+        with pytest.raises(TaskFailed, match="there is no response from db"):
             group(paris).fail_over()
         assert "site.start" in alarms(lyon)
         assert violations(paris, settled=True) == []
@@ -195,7 +195,8 @@ def test_a_name_that_the_other_site_has_stops_copies_with_the_reason():
     with paired_sites(shop()) as (paris, lyon):
         lyon.volumes.create("extra", GIB)
         attach(paris, "extra")
-        paris.wait_until(lambda: "there is a volume extra" in group_at(paris).reason)
+        paris.wait_until(lambda: "already exists" in group_at(paris).reason)
+        assert "volume extra" in group_at(paris).reason
         lyon.volumes["extra"].delete()
         await_copy(lyon)
 
@@ -293,9 +294,9 @@ def test_copies_move_within_their_array_only():
         assert lyon.vms["db"].copy
         assert not paris.vms["db"].copy
         for site in (paris, lyon):
-            with pytest.raises(Refused, match="in the copies of group shop"):
+            with pytest.raises(Refused, match="replicated with group shop"):
                 site.volumes["vol-00000001"].migrate("b")
-            with pytest.raises(Refused, match="in the copies of group shop"):
+            with pytest.raises(Refused, match="replicated with group shop"):
                 site.volumes["vol-00000001"].detach()
         paris.run(group(paris).next_s + 0.01)  # a copy arrives meanwhile
         lyon.datastores["a"].evacuate(to="a2")

@@ -57,7 +57,7 @@ def test_a_site_dies_and_returns() -> None:
         paris.run(10.0)
         age_s = group_at(lyon).age_s
         paris.fault("site_loss", "paris", duration=35.0)
-        with pytest.raises(TaskFailed, match=r"paris does not answer.*--force"):
+        with pytest.raises(TaskFailed, match=r"paris is not responding.*--force"):
             group(paris).fail_over()
 
         check_start(group(paris).fail_over(force=True))
@@ -135,7 +135,7 @@ def test_a_line_that_is_cut_for_an_hour_raises_an_alarm_and_then_carries_one_cop
                 (alarm,) = (event for event in site.events if event.kind == LATE)
                 assert alarm.time_s == pytest.approx(copy_s + 300.0, abs=0.1)
                 assert alarms(site) == {LATE}
-            assert group_at(paris).reason == "lyon does not answer"
+            assert group_at(paris).reason == "lyon is not responding"
         await_copy(lyon)
         paris.run(120.0)
         assert group(paris).age_s >= 120.0
@@ -195,13 +195,14 @@ def test_with_too_little_room_only_force_goes_on_and_keeps_the_order() -> None:
     second = replace(second, datacenter=replace(second.datacenter, hosts=(host,)))
     with paired_sites(replace(datacenter, second_site=second)) as (paris, lyon):
         with pytest.raises(
-            TaskFailed, match=r"stays where it is, since here 1 of 3 VMs could not start \(web-2"
+            TaskFailed,
+            match=r"stays where it is, because at this site 1 of 3 VMs could not start \(web-2",
         ):
             group(paris).fail_over()
         assert running(paris) == SHOP
 
         with pytest.raises(
-            TaskFailed, match=r"is served here, but 1 of 2 VMs did not start \(web-2"
+            TaskFailed, match=r"is active at this site, but 1 of 2 VMs did not start \(web-2"
         ):
             group(paris).fail_over(force=True)
         assert running(lyon) == {"db", "web-1"}

@@ -147,7 +147,7 @@ def test_a_restart_of_the_vrm_is_no_return_of_hosts(tmp_path):
     datacenter["storage"]["lease"] = "60s"
     run = simulate(tmp_path, datacenter, faults, 140).run
     assert len(restarts_from_copies(run)) == 1
-    assert not [wait for wait in run.waits if "waits a lease" in wait.detail]
+    assert not [wait for wait in run.waits if "waits one lease" in wait.detail]
 
 
 @pytest.mark.parametrize("condition", rest_at_night(["downtime_s <= 5m", "violations == 0"]))

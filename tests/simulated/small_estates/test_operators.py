@@ -224,7 +224,7 @@ def test_snapshots_after_the_copy_are_lost_with_the_disk():
         dc.fault("disk_loss", "h1")
         dc.run(200)
         dc.vms["app"].stop()
-        with pytest.raises(FusionError, match="has no piece of it"):
+        with pytest.raises(FusionError, match="doesn't have any of the snapshot's data"):
             later.restore()
         earlier.restore()
 

@@ -131,7 +131,7 @@ ARRAY_DIES = {"kind": "array_crash", "targets": "san-1", "at": 5}
 CUTS = {
     "both switches": ("vsphere", BOTH, "no-network", OF_BOTH),
     "for a short time": ("vsphere", [BOTH[0], down("sw-b", lasts=10)], "no-storage", OF_BOTH),
-    "dead hosts": ("vsphere", [*BOTH, crash("h*", 4)], "host-down", "no other host answers"),
+    "dead hosts": ("vsphere", [*BOTH, crash("h*", 4)], "host-down", "no other host is responding"),
     "partition": ("vsphere", [ALL_APART], "no-network", "partition of h1, h2, h3"),
     "quorum": ("proxmox", BOTH, "no-quorum", OF_BOTH),
     "one switch": ("vsphere", [BOTH[0], ARRAY_DIES], "no-storage", ""),

@@ -176,8 +176,9 @@ def test_an_image_is_protected_until_its_last_clone_is_gone() -> None:
         cloned(there, "new", linked=True, count=2)
         assert "delete those first" in snapshot.refusal("Delete")
         change(there, "StopVm")
-        assert "has the image of VM old (i-00000003), VM new-1 (i-00000004), VM new-2" in refusal(
-            lambda: order(there, "DeleteVm", "web")
+        assert (
+            "holds the base image for VM old (i-00000003), VM new-1 (i-00000004), VM new-2"
+            in refusal(lambda: order(there, "DeleteVm", "web"))
         )
         for name in ("new-1", "new-2"):
             order(there, "DeleteVm", name)
@@ -195,13 +196,13 @@ def test_impossible_orders_change_nothing() -> None:
         for settings, reason in (
             ({"vm": "wbe"}, "did you mean web?"),
             ({"snapshot": "s1"}, "has no snapshot 's1'"),
-            ({"count": 0}, "give a number from 1 to 1000"),
-            ({"count": 1001}, "give a number from 1 to 1000"),
-            ({"name": "web"}, "there is a VM web already"),
-            ({"name": "no name"}, "is not a name"),
-            ({"cluster": "nowhere"}, "there is no cluster 'nowhere'"),
-            ({"datastore": "ds-9"}, "there is no datastore 'ds-9'"),
-            ({"datastore": "ds-2"}, "arrays clone only to their own datastores"),
+            ({"count": 0}, "must be from 1 to 1000"),
+            ({"count": 1001}, "must be from 1 to 1000"),
+            ({"name": "web"}, "there is already a VM named web"),
+            ({"name": "no name"}, "is not a valid name"),
+            ({"cluster": "nowhere"}, "cluster 'nowhere' not found"),
+            ({"datastore": "ds-9"}, "'ds-9' not found"),
+            ({"datastore": "ds-2"}, "an array can only clone to its own datastores"),
         ):
             assert reason in refusal(lambda settings=settings: clone(there, **settings))
         change(there, "HibernateVm")
@@ -215,7 +216,7 @@ def test_a_vm_with_a_gpu_is_not_cloned() -> None:
     web, other = plain.vms
     other = replace(other, spec=replace(other.spec, gpu="gpu-0"))
     with site(replace(plain, vms=(web, other), clients=())) as there:
-        assert "which no other VM can have" in refusal(lambda: clone(there, vm="other"))
+        assert "which can't be shared with another VM" in refusal(lambda: clone(there, vm="other"))
 
 
 def test_a_full_datastore_leaves_no_clone() -> None:
@@ -268,6 +269,8 @@ def test_all_clones_exist_or_none(
         there.wait(25.0)
         states = [vm.state for name, vm in there.vms().items() if name.startswith("copy")]
         assert len(states) in (0, 3), task.reason
-        assert (task.status == SUCCEEDED or "all clones exist" in task.reason) is bool(states)
+        assert (task.status == SUCCEEDED or "all clones were created" in task.reason) is bool(
+            states
+        )
         assert len(snapshots(there)) == (1 if linked and states else 0)
         check(there)

@@ -205,7 +205,7 @@ def test_memory_that_cannot_be_stored_is_refused() -> None:
     wide = replace(other, spec=replace(other.spec, vnics=(Vnic("lan"),) * 5))
     hosts = tuple(replace(host, dom0=Dom0()) for host in facts.hosts)
     with site(replace(facts, hosts=hosts, vms=(with_gpu, wide), clients=())) as there:
-        assert "whose memory cannot be stored" in Orders(there).refusal("Create", memory=True)
+        assert "and GPU memory can't be saved" in Orders(there).refusal("Create", memory=True)
         orders = Orders(there, "other")
         assert "needs 6 vCPUs and 3 GiB" in orders.refusal("Create", memory=True)
         orders.done("Create")

@@ -132,7 +132,7 @@ def test_invalid_orders_change_nothing() -> None:
         assert f"is busy with task {task.id}" in orders.refusal("Create", "s2")
         assert there.end(task).status == SUCCEEDED
         assert "did you mean s1?" in orders.refusal("Delete", "s12")
-        assert "has a snapshot s1 already" in orders.refusal("Create")
+        assert "already has a snapshot named s1" in orders.refusal("Create")
         change(there, "HibernateVm")
         assert "is hibernated" in orders.refusal("Create", "s2")
         assert "is hibernated" in orders.refusal("Restore")
@@ -148,13 +148,13 @@ def test_a_silent_array_delays_the_snapshot_and_no_client() -> None:
         there.wait(2.0)
         assert client_of(there).longest_gap_s < 0.2
         (waiting,) = [each for each in there.tasks() if each.id == task.id]
-        assert waiting.reason == "waits for another attempt: storage san-2 does not answer"
+        assert waiting.reason == "waiting to retry: storage san-2 is not responding"
         there.world.run(there.world.start_array("san-2"))
         assert there.end(task).status == SUCCEEDED
         assert orders.states() == {"s1": pb.SNAPSHOT_STATE_READY}
         there.world.kill_array("san-2")
         task = there.end(orders.ask("Create", "s2"))
-        assert "storage san-2 does not answer, and now the VM is paused" in task.reason
+        assert "storage san-2 is not responding, and now the VM is paused" in task.reason
         there.world.run(there.world.start_array("san-2"))
         there.until(lambda: list(orders.states()) == ["s1"], "the snapshot to be undone")
         check(there)

@@ -90,7 +90,7 @@ def test_linked_clones_follow_a_template_when_an_operator_starts_them() -> None:
         order(there, "StartVm", "desk")
         assert templates.outdated() == 0
         check(there)
-        assert "is the image of desk" in refusal(templates.delete)
+        assert "is the base image for desk" in refusal(templates.delete)
         order(there, "StopVm", "desk")
         order(there, "DeleteVm", "desk")
         there.wait(1.0)
@@ -102,15 +102,15 @@ def test_impossible_orders_change_nothing() -> None:
     with served() as there:
         templates = Templates(there)
         templates.freeze("Create")
-        assert "there is a template t already" in refusal(lambda: templates.freeze("Create"))
-        assert "there is no template 'tt'; did you mean t?" in refusal(
+        assert "template: t already exists" in refusal(lambda: templates.freeze("Create"))
+        assert "template 'tt' not found; did you mean t?" in refusal(
             lambda: templates.freeze("Update", name="tt")
         )
         templates.deploy("desk", linked=True)
-        assert "desk (i-00000003) is a linked clone, which cannot be a template" in refusal(
+        assert "desk (i-00000003) is a linked clone, so it can't become a template" in refusal(
             lambda: templates.freeze("Create", "desk", "other")
         )
-        assert "has the image of template t, VM desk" in refusal(
+        assert "holds the base image for template t, VM desk" in refusal(
             lambda: (order(there, "StopVm", "web"), order(there, "DeleteVm", "web"))
         )
         order(there, "StartVm", "web")

@@ -162,9 +162,9 @@ def test_refusals_change_nothing():
             ("Expand", "ds-2", {"devices": ["lun-2"]}, "on one array"),
             ("Expand", "gol", {"devices": ["lun-2"]}, "did you mean"),
             ("Create", "ds-2", {"devices": ["lun-2"]}, "already"),
-            ("Create", "a b", {"devices": ["lun-2"]}, "not a name"),
+            ("Create", "a b", {"devices": ["lun-2"]}, "not a valid name"),
             ("Create", "new", {"devices": ["lun-1"]}, "belongs to datastore gold"),
-            ("Create", "new", {"size_bytes": GIB}, "name one of san-1, san-2"),
+            ("Create", "new", {"size_bytes": GIB}, "specify one of san-1, san-2"),
             ("Delete", "gold", {}, "not empty"),
         ):
             assert words in refusal(lambda: ask(there, verb, name, **fields))  # noqa: B023
@@ -183,9 +183,11 @@ def test_a_closed_datastore_admits_nothing_until_it_is_reopened():
         there.world.vrm_facts.part(DatastoreLog).close("gold", "it is being emptied")
         restart_vrm(there)
         assert listed(there)["gold"].closed == "it is being emptied"
-        assert "admits no new volumes" in refusal(lambda: create_volume(there, "gold"))
+        assert "is not accepting new volumes" in refusal(lambda: create_volume(there, "gold"))
         order = vrm_pb2.CreateVmRequest(spec=vm_to_message(disk_vm("web", SAN)))
-        assert "admits no new" in refusal(lambda: there.ask(lambda: there.vrm.CreateVm(order)))
+        assert "is not accepting new" in refusal(
+            lambda: there.ask(lambda: there.vrm.CreateVm(order))
+        )
         create_volume(there, "")
         assert listed(there)["ds-2"].volumes == 1
         do(there, "Reopen", "gold")
@@ -327,7 +329,7 @@ def test_a_later_vm_of_the_file_avoids_an_evacuated_datastore(deleted, same_arra
         there.settle()
         target = "new" if same_array else SAN_2.datastores[0].name
         assert listed(there)[target].volumes == 2
-        assert sum(f"gold is replaced by {target}" in e.message for e in there.events()) == 1
+        assert sum(f"gold was replaced by {target}" in e.message for e in there.events()) == 1
         assert there.finish(settled=True) == []
 
 

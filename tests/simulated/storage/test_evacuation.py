@@ -50,7 +50,7 @@ def test_a_datastore_is_emptied_with_its_swap_files_and_free_volumes() -> None:
         began_s = there.world.loop.now_s
         task = evacuate(there)
         refusal = volumes.refusal("Create", name="late", size_bytes=GIB, datastore="ds-1")
-        assert "admits no new volumes" in refusal
+        assert "is not accepting new volumes" in refusal
         assert there.end(task).status == SUCCEEDED
         assert (first_datastore(there).volumes, first_datastore(there).allocated_bytes) == (0, 0)
         assert longest_gap_s(there, began_s) <= 0.15
@@ -64,7 +64,7 @@ def test_what_cannot_leave_its_array_is_named_or_moves_there() -> None:
         change(there, "HibernateVm", "solo")
         volumes.done("Create", name="loose", size_bytes=GIB)
         failed = there.end(evacuate(there, "ds-1", "ds-3"))
-        assert failed.reason.startswith("datastore ds-1 keeps 2 volumes: ")
+        assert failed.reason.startswith("datastore ds-1 still has 2 volumes: ")
         assert f"{FIRST} is in snapshots of VM web" in failed.reason
         assert f"{ONLY}: VM solo (i-00000002) is hibernated" in failed.reason
         assert there.end(evacuate(there)).status == SUCCEEDED
@@ -98,8 +98,8 @@ def test_wrong_requests_change_nothing() -> None:
     with served() as (there, volumes):
         for order, said in (
             (("ds1",), "did you mean ds-1?"),
-            (("ds-1", "ds-1"), "is to be emptied; name another one"),
-            (("ds-1", "nowhere"), "there is no datastore 'nowhere'"),
+            (("ds-1", "ds-1"), "is the datastore being evacuated; specify another one"),
+            (("ds-1", "nowhere"), "datastore 'nowhere' not found"),
         ):
             with pytest.raises(grpc.aio.AioRpcError) as refused:
                 evacuate(there, *order)

@@ -121,7 +121,9 @@ def test_what_cannot_move_is_refused() -> None:
         assert "stays on datastore ds-1: datastore ds-3 has 0" in failed.reason
         volumes.done("Create", name="both", size_bytes=GIB, shared=True)
         volumes.done("Attach", volume="both", vm="web")
-        assert "only without VMs" in volumes.refusal("Migrate", volume="both", datastore="ds-2")
+        assert "another array while attached" in volumes.refusal(
+            "Migrate", volume="both", datastore="ds-2"
+        )
         change(there, "PauseVm", "solo")
         assert "is paused" in volumes.refusal("Migrate", volume=ONLY, datastore="ds-2")
         change(there, "ResumeVm", "solo")

@@ -95,7 +95,7 @@ def test_volumes_go_only_where_the_host_of_their_vm_reaches() -> None:
         first.migrate("ssd")
         assert stores(dc, "v1") == ["ssd.h3"]
         vm.stop("force")
-        with pytest.raises(Refused, match="does not reach"):
+        with pytest.raises(Refused, match="can't access"):
             data.attach(vm)
         first.migrate("ssd.h2")
         data.attach(vm)
@@ -109,7 +109,7 @@ def test_volumes_go_only_where_the_host_of_their_vm_reaches() -> None:
 
 def test_what_needs_another_host_is_refused() -> None:
     with Datacenter.simulate(keys()) as dc:
-        with pytest.raises(InvalidInput, match="no shared volumes"):
+        with pytest.raises(InvalidInput, match="can't hold shared volumes"):
             dc.volumes.create("both", "1GiB", shared=True)
         with pytest.raises(InvalidInput, match="local volumes"):
             dc.vms["v1"].protect()

@@ -61,16 +61,20 @@ def test_members_refuse_what_would_copy_their_memory_or_their_writes() -> None:
         for method, request, why in (
             (snapshots.CreateSnapshot, SnapshotOrder(name="new"), "older memory"),
             (snapshots.RestoreSnapshot, SnapshotOrder(name="earlier"), "older memory"),
-            (clone, CloneVmRequest(clones=clones), "no member"),
-            (clone, CloneVmRequest(clones=clones, snapshot="earlier"), "no member"),
-            (TemplatesStub(channel).CreateTemplate, TemplateOrder(template="t"), "no member"),
+            (clone, CloneVmRequest(clones=clones), "wouldn't be a member"),
+            (clone, CloneVmRequest(clones=clones, snapshot="earlier"), "wouldn't be a member"),
+            (
+                TemplatesStub(channel).CreateTemplate,
+                TemplateOrder(template="t"),
+                "wouldn't be a member",
+            ),
             (FaultToleranceStub(channel).ProtectVm, ProtectVmOrder(), "a takeover repeats"),
         ):
             request.request_id, request.vm = shared.request_id(), "a"
             refusal = shared.refusal(partial(shared.call, partial(method, request)))
-            assert f"has the shared volume {SHARED}" in refusal
+            assert f"uses shared volume {SHARED}" in refusal
             assert why in refusal
-        assert "cannot be exported" in shared.refusal(lambda: shared.call(export))
+        assert "can't be exported" in shared.refusal(lambda: shared.call(export))
         there.order(lambda: snapshots.DeleteSnapshot(SnapshotOrder(vm="a", name="earlier")))
 
         shared.done("Detach", vm="a")
@@ -85,16 +89,16 @@ def test_a_shared_volume_is_never_a_first_one_and_wrong_orders_change_nothing() 
         shared.change("StopVm", "b")
         first, before = str(VolumeId(shared.number("b"))), shared.entry().members
         for method, order, said in (
-            ("Attach", {"vm": "a"}, "is attached to VM a (i-00000001) already"),
-            ("Detach", {}, "is shared by a, b; name one"),
-            ("Detach", {"volume": first}, "would become the first one"),
+            ("Attach", {"vm": "a"}, "is already attached to VM a (i-00000001)"),
+            ("Detach", {}, "is shared by a, b; specify one"),
+            ("Detach", {"volume": first}, "would become the first volume"),
             ("Detach", {"volume": first, "vm": "a"}, "is not attached to VM a"),
             ("Copy", {"source": "plain"}, "detach it first"),
-            ("Migrate", {"datastore": "ds-1"}, "only without VMs"),
+            ("Migrate", {"datastore": "ds-1"}, "another array while attached"),
         ):
             assert said in shared.refusal(partial(shared.ask, method, **order))
         assert "only running guests" in shared.refusal(lambda: shared.send("b", "register"))
-        assert "name the VM to preempt" in shared.refusal(lambda: shared.send("a", "preempt"))
+        assert "specify the VM to preempt" in shared.refusal(lambda: shared.send("a", "preempt"))
         assert shared.entry().members == before
 
         shared.done("Detach", vm="b")
@@ -199,7 +203,7 @@ def test_groups_of_two_sites_have_no_members() -> None:
             shared.attach("db")
         paris.sites.protect(GROUP, "web-*", every=20, wait=False)
         shared.attach("db")
-        with pytest.raises(Refused, match="cannot be copied to another site"):
+        with pytest.raises(Refused, match="can't be copied to another site"):
             paris.sites.protect(GROUP, ["db", "web-*"], every=20, wait=False)
 
 

@@ -181,7 +181,7 @@ def test_the_holder_keeps_the_volume_while_others_have_it() -> None:
         shared.reserve()
         attachment = shared.sender("a")
         task = shared.there.end(shared.ask("Detach", vm="a"))
-        assert (task.status, "holds its reservation" in task.reason) == (FAILED, True)
+        assert (task.status, "holds the reservation" in task.reason) == (FAILED, True)
         assert (shared.sender("a"), shared.writers()) == (attachment, {"a"})
         shared.done("Detach", vm="b")
         assert list(shared.at_array().reservation.keys) == [shared.number("a")]
@@ -284,10 +284,12 @@ def test_a_volume_is_provided_for_as_many_vms_as_it_can_have() -> None:
         for _ in range(2):
             there.world.run(volumes.provide(SHARED, VolumeSpec("", "", GIB), members))
         assert len({vm.spec.volumes[1].partition_offset for vm in members}) == MAX_MEMBERS
-        assert "no more are possible" in shared.refusal(lambda: shared.ask("Attach", vm=last.name))
+        assert "already attached to the maximum" in shared.refusal(
+            lambda: shared.ask("Attach", vm=last.name)
+        )
         thick = VolumeSpec("", "", 600 * GIB, thin=False)
         there.world.run(volumes.provide("large", thick, [last]))
-        with pytest.raises(FusionError, match="is not created"):
+        with pytest.raises(FusionError, match="was not created"):
             there.world.run(volumes.provide("another", thick, [last]))
         shared.check()
 
@@ -301,7 +303,7 @@ def test_random_orders_and_faults(seed: int) -> None:
 def test_the_key_0_changes_the_type_without_a_gap_and_no_type_is_ignored() -> None:
     with sharing(sharing_datacenter("a", "b")) as shared:
         shared.reserve(ReservationType.WRITE_EXCLUSIVE_REGISTERED)
-        with pytest.raises(grpc.aio.AioRpcError, match="only preempting the holder sets one"):
+        with pytest.raises(grpc.aio.AioRpcError, match="only be set when preempting the holder"):
             shared.send("b", "preempt", ReservationType.EXCLUSIVE, victim="a")
         assert shared.registered() == ["a", "b"]
         shared.send("b", "register", key=MAX_KEY)

@@ -20,7 +20,7 @@ from tests.support.availability.ha_world import SAN_2, disk_vm, stored
 from tests.support.worlds.simulations import launching, simulate, violations, world_of
 
 SAN = ArraySpec("san-1", (DatastoreSpec("ds-1", 5 * GIB), DatastoreSpec("tiny", GIB)))
-NO_ROOM = "datastore ds-1 has 1 GiB free, too little for its swap file of 2 GiB; enlarge"
+NO_ROOM = "datastore ds-1 has 1 GiB free, not enough for the VM's 2 GiB swap file; expand"
 
 
 def swapping(vms: int = 2) -> spec.Datacenter:
@@ -76,7 +76,7 @@ def test_the_file_follows_memory_and_reservation() -> None:
         first, second = dc.vms["v-1"], dc.vms["v-2"]
         first.set(memory="3GiB")
         assert swap_gib(dc) == {"ds-1": 5}
-        with pytest.raises(TaskFailed, match="too little for its swap file of 3 GiB"):
+        with pytest.raises(TaskFailed, match="not enough for the VM's 3 GiB swap file"):
             second.set(memory="3GiB")
         assert second.memory_bytes == 2 * GIB
         first.set(memory_reservation="3GiB")
@@ -99,7 +99,7 @@ def test_no_file_is_left_by_a_stop_while_a_party_is_down(down: str) -> None:
     with simulate(swapping()) as dc:
         with dc.fault("array_crash", "san-1"):
             dc.vms["v-1"].stop("force")
-            with pytest.raises(TaskFailed, match="cannot be made"):
+            with pytest.raises(TaskFailed, match="can't be created"):
                 dc.vms["v-1"].start()
             if down == "vrm":
                 dc.fault("vrm_crash").heal()

@@ -39,8 +39,8 @@ def test_lost_limits_are_restored_once(meanwhile: str) -> None:
             settle(dc)
         dc.run(4.0)
         assert corrections(dc) == [
-            f"limits of volume {SECOND} of VM db (i-00000001) restored on {host}: 500 reads/s, "
-            "where the host had none"
+            f"VM db (i-00000001): restored the limits of volume {SECOND} on {host} to 500 "
+            "reads/s; the host had none"
         ]
         assert served(dc, SECOND) == 1000.0
         assert not dc.volumes.audit().differences and len(corrections(dc)) == 1

@@ -100,13 +100,13 @@ def test_wrong_sources_change_nothing() -> None:
     with served() as (there, volumes):
         volumes.done("Create", name="web", size_bytes=GIB, datastore="ds-1")
         for method, order, said in (
-            ("Create", {"source": "web"}, "write volume:web or vm:web"),
+            ("Create", {"source": "web"}, "use volume:web or vm:web"),
             ("Create", {"source": "wbe"}, "did you mean web?"),
-            ("Create", {"source": "host:web"}, "'host' is none of volume, vm, template"),
+            ("Create", {"source": "host:web"}, "'host' is not one of volume, vm, template"),
             ("Create", {"source": "vm:web/7"}, "has no volume '7'; it has 0, 1"),
             ("Create", {"source": f"{DATA}/s1"}, "has no snapshot 's1'"),
-            ("Create", {"source": DATA, "size_bytes": GIB // 2}, "which do not fit on 512 MiB"),
-            ("Copy", {"source": "volume:web", "volume": "web"}, "has the content of"),
+            ("Create", {"source": DATA, "size_bytes": GIB // 2}, "which doesn't fit in 512 MiB"),
+            ("Copy", {"source": "volume:web", "volume": "web"}, "already contains a copy of"),
             ("Copy", {"source": "volume:web", "volume": DATA}, "is attached to VM web"),
         ):
             assert said in volumes.refusal(method, **order)

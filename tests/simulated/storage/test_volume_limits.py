@@ -131,8 +131,8 @@ def test_a_vm_that_is_frozen_for_want_of_space_accepts_limits() -> None:
 def test_impossible_limits_and_loads_are_refused(wrong: float) -> None:
     with simulate(two_volumes()) as dc:
         limit = pb.LimitVolumeOrder(volume=SECOND, qos=common_pb2.VolumeQos(total_iops=wrong))
-        with pytest.raises(grpc.aio.AioRpcError, match="is not a limit"):
+        with pytest.raises(grpc.aio.AioRpcError, match="is not a valid limit"):
             send(dc, VolumesStub, "LimitVolume", limit)
         load = common_pb2.DiskLoad(works=common_pb2.DiskRate(iops=wrong))
-        with pytest.raises(grpc.aio.AioRpcError, match="are not a valid load"):
+        with pytest.raises(grpc.aio.AioRpcError, match="is not a valid load"):
             send(dc, VolumesStub, "LoadVolume", pb.LoadVolumeOrder(volume=SECOND, disk=load))

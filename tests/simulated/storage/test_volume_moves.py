@@ -33,7 +33,7 @@ def test_a_volume_moves_with_its_snapshots_while_its_guest_writes() -> None:
         assert volumes.entries("web", DATA) > before + 10
         for datastore, said in (
             ("ds-1", "has snapshots (s1); delete them first"),
-            ("ds-3", "is on ds-3; name another one"),
+            ("ds-3", "is already on ds-3; specify another one"),
             ("ds3", "did you mean ds-3?"),
         ):
             assert said in volumes.refusal("Migrate", volume=DATA, datastore=datastore)

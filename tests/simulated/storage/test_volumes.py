@@ -175,18 +175,18 @@ def test_wrong_orders_change_nothing() -> None:
         volumes.done("Create", name="data", size_bytes=GIB)
         for method, order, said in (
             ("Create", {"size_bytes": GIB, "datastore": "ds1"}, "did you mean ds-1?"),
-            ("Create", {"size_bytes": GIB, "name": "data"}, "there is a volume data already"),
+            ("Create", {"size_bytes": GIB, "name": "data"}, "volume data already exists"),
             ("Create", {"size_bytes": 5}, "size: "),
             ("Create", {"size_bytes": 1 << 45, "thick": True}, "does not fit on ds-1"),
             ("Attach", {"volume": "dat", "vm": "web"}, "did you mean data?"),
             ("Attach", {"volume": DATA, "vm": "other"}, "is attached to VM web"),
             ("Detach", {"volume": "vol-00000001"}, "is the system volume of VM web"),
             ("Detach", {"volume": "data"}, "is free, so there is nothing to detach"),
-            ("Resize", {"volume": "data", "size_bytes": GIB}, "volumes only grow"),
+            ("Resize", {"volume": "data", "size_bytes": GIB}, "volumes can only grow"),
         ):
             assert said in volumes.refusal(method, **order)
         task = volumes.ask("Attach", volume="data", vm="web")
-        with pytest.raises(grpc.aio.AioRpcError, match="wait for the end of that"):
+        with pytest.raises(grpc.aio.AioRpcError, match="wait for that to finish"):
             volumes.ask("Delete", volume="data")
         assert there.end(task).status == SUCCEEDED
         change(there, "HibernateVm")
@@ -213,11 +213,15 @@ def test_a_vm_starts_from_another_system_volume() -> None:
         for volume in (DATA, "vol-00000001"):
             volumes.done("Detach", volume=volume)
         start = vrm_pb2.VmOrder(request_id="early", vm="web")
-        with pytest.raises(grpc.aio.AioRpcError, match="has no volume to start from"):
+        with pytest.raises(grpc.aio.AioRpcError, match="has no volume to boot from"):
             there.ask(lambda: there.vrm.StartVm(start))
-        assert "index: 60 is not free" in volumes.refusal("Attach", volume=DATA, vm="web", index=60)
+        assert "index: 60 is not available" in volumes.refusal(
+            "Attach", volume=DATA, vm="web", index=60
+        )
         volumes.done("Attach", volume=DATA, vm="web", index=1)
-        assert "not free" in volumes.refusal("Attach", volume="vol-00000001", vm="web", index=0)
+        assert "not available" in volumes.refusal(
+            "Attach", volume="vol-00000001", vm="web", index=0
+        )
         change(there, "StartVm")
         before = volumes.entries("web", "1")
         assert before > 10
@@ -269,10 +273,12 @@ def test_a_host_without_a_path_to_the_array_gets_no_volume() -> None:
         host = there.vms()["other"].host
         there.world.wires.cut(host, "san-2", Plane.STORAGE)
         task = there.end(volumes.ask("Attach", volume=DATA, vm="other"))
-        assert "storage san-2 did not open its volumes" in task.reason
+        assert "storage san-2 failed to open its volumes" in task.reason
         there.until(lambda: volumes.all()[DATA].state == pb.VOLUME_STATE_FREE, "the end of that")
         there.wait(10.0)
-        assert f"host {host} of VM other" in volumes.refusal("Attach", volume=DATA, vm="other")
+        assert f"VM other (i-00000002) is on host {host}" in volumes.refusal(
+            "Attach", volume=DATA, vm="other"
+        )
         there.world.wires.mend(host, "san-2", Plane.STORAGE)
         there.wait(10.0)
         volumes.done("Attach", volume=DATA, vm="other")

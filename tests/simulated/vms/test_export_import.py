@@ -103,11 +103,11 @@ def test_what_is_missing_here_is_named_with_its_option() -> None:
     with idle() as there:
         transfers = Transfers(there)
         file = transfers.export("other")
-        assert "there is a VM other (i-00000002) already" in error_of(there, file, "")
+        assert "VM other (i-00000002) already exists" in error_of(there, file, "")
         assert "--cluster with one of" in error_of(there, file, cluster="none")
         assert "--host any" in error_of(there, file, pinned_to="cna-99")
         problem = error_of(there, file, datastores=datastores("", "ds-9"))
-        assert "give --datastore ds-1=NAME, with one of ds-1, ds-2" in problem
+        assert "pass --datastore ds-1=NAME, using one of ds-1, ds-2" in problem
         problem = error_of(there, file, datastores=datastores("ds-5", "ds-2"))
         assert "the export has no datastore 'ds-5'; it has ds-1" in problem
         transfers.take(file, datastores=datastores("ds-1", "ds-2"), pinned_to="cna-02")
@@ -117,10 +117,10 @@ def test_what_is_missing_here_is_named_with_its_option() -> None:
 
 #: Changes of the pieces that a sender sends, and what the VRM says about them.
 DAMAGES: list[tuple[Change, str]] = [
-    (lambda pieces: pieces[:-1], "its end is missing"),
-    (lambda pieces: [*pieces[:1], *pieces[2:]], "some of its pieces are missing"),
-    (lambda pieces: pieces[1:], "it does not begin with an order"),
-    (lambda pieces: [*pieces[:2], *pieces], "it has an unexpected piece"),
+    (lambda pieces: pieces[:-1], "it is truncated"),
+    (lambda pieces: [*pieces[:1], *pieces[2:]], "some parts are missing"),
+    (lambda pieces: pieces[1:], "it doesn't start with an import request"),
+    (lambda pieces: [*pieces[:2], *pieces], "it contains an unexpected part"),
 ]
 
 
@@ -138,7 +138,7 @@ def test_a_full_datastore_is_refused() -> None:
         file = Transfers(there).export()
         there.world.arrays["san-2"].fill("ds-2", 100.0)
         problem = error_of(there, file, datastores=datastores("", "ds-2"))
-        assert "datastore ds-2 has 0 B free, and the VM needs" in problem
+        assert "datastore ds-2 has 0 B free, but the VM needs" in problem
 
 
 def test_a_reader_who_leaves_ends_the_export() -> None:

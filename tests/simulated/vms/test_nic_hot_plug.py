@@ -40,7 +40,7 @@ def test_a_card_gets_a_port_on_the_host_while_its_vm_runs() -> None:
         assert [*ports(dc, "web-1")] == ["web-1.0", "web-1.1"]
         assert ports(dc, "web-1")["web-1.1"] == after["web-1.1"]
         vm.detach(nic="web-1.1")
-        with pytest.raises(FusionError, match="the only network card"):
+        with pytest.raises(FusionError, match="the only NIC"):
             vm.detach(nic="web")
         with pytest.raises(FusionError, match=r"did you mean web\?"):
             vm.attach(port_group="wbe")
@@ -59,14 +59,14 @@ def attached(*networks: str) -> spec.Datacenter:
         ("web", "did you mean --port-group web?"),
         ("wbe", "did you mean --port-group web?"),
         ("storge", "did you mean storage?"),
-        ("nonsense", "there is: storage, --port-group"),
+        ("nonsense", "available: storage, --port-group"),
     ],
 )
 def test_a_network_that_nobody_knows_is_refused(name: str, hint: str) -> None:
     with simulate(attached("storage")) as dc:
         with pytest.raises(FusionError) as refused:
             dc.vms["web-1"].attach(nic=name)
-        assert f"no host has a network {name!r}; {hint}" in str(refused.value)
+        assert f"network {name!r} not found on any host; {hint}" in str(refused.value)
         dc.vms["web-1"].attach(nic="storage")
 
 

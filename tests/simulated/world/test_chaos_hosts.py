@@ -176,12 +176,12 @@ def test_a_clock_that_is_wrong_is_told_and_changes_nothing_else(
     assert site.ahead_s("h0") == 0.0
     how = "ahead" if offset_s > 0 else "behind"
     assert site.events("host.clock") == [
-        f"the clock of host h0 is {what}"
+        f"host h0's clock is {what}"
         for what in (
             f"3600 s {how}",
             f"{abs(offset_s + 7.0):g} s {how}",
             f"3600 s {how}",
-            "right again",
+            "correct again",
         )
     ]
 
@@ -235,8 +235,8 @@ def test_in_an_experiment_each_is_struck_seen_and_healed() -> None:
     assert all(fault.observed and not fault.unhealed for fault in struck)
     clock = [event.message for event in evidence.run.events if event.kind == "host.clock"]
     assert clock == [
-        "the clock of host cna-03 is 30 s behind",
-        "the clock of host cna-03 is right again",
+        "host cna-03's clock is 30 s behind",
+        "host cna-03's clock is correct again",
     ]
     lost = {recovery.from_host for recovery in evidence.run.recoveries}
     assert lost <= {"cna-01", "cna-02"}

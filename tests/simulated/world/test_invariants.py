@@ -172,7 +172,7 @@ def test_an_instance_that_nobody_ordered_is_found_at_once_and_told_once() -> Non
         assert violation.at_s <= 13.0  # the next tick
         history = watch.history(violation.entities)
         assert any("VM i-00000099 is starting on host h-1" in line for line in history)
-        assert any("holds VM number 99, which is not in the inventory" in line for line in history)
+        assert any("has VM number 99, which is not in the inventory" in line for line in history)
         assert not any("h-2" in line for line in history)
 
 

@@ -25,7 +25,7 @@ def test_vms_without_room_are_named_with_the_reason() -> None:
     outcome = run(RunRequest(with_memory(10, 10, 10, 10, 4, 10), 20.0))
     (found,) = outcome.never_ran
     assert found.vms == ("vm-3", "vm-5")
-    assert found.why.startswith("no host of cluster production fits: 3 lack memory")
+    assert found.why.startswith("no suitable host in cluster production: 3 lack memory")
     assert document_of(outcome)["never_ran"] == [{"vms": ["vm-3", "vm-5"], "why": found.why}]
 
 

@@ -263,9 +263,8 @@ class LibraryRun:
                 self.findings.refused[order] = f"{task['status']}: {task['reason']}"
             # An evacuation moves what it can, and then fails with the volumes that have to stay.
             reason = task["reason"] or ""
-            if not (
-                is_disturbed or "stay on their array" in reason or lacks_memory(reason, self.plan)
-            ):
+            stays = "can't leave their array" in reason
+            if not (is_disturbed or stays or lacks_memory(reason, self.plan)):
                 self.findings.expect("order", task["status"] != "failed", f"{order}: {task}")
 
     def _check_figures(self) -> None:

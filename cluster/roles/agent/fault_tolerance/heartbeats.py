@@ -75,7 +75,7 @@ class PairHeartbeats(pairs_pb2_grpc.PairPeersServicer):
                 quiet.setdefault(self._process_of.get(host, host), []).append(primary)
         for process, pairs in quiet.items():
             for stubs in self._stubs:
-                self._background.start("heartbeat of pairs", self._beat(stubs, process, pairs))
+                self._background.start("sending pair heartbeats", self._beat(stubs, process, pairs))
 
     async def _beat(
         self, stubs: Stubs[pairs_pb2_grpc.PairPeersStub], process: str, pairs: Sequence[Primary]

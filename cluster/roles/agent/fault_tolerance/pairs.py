@@ -77,13 +77,13 @@ class AgentPairs:
         host, vm = copying.host, copying.vm
         copy = context.copies.get(host, vm)
         if copy is None:
-            raise NotFound(f"host {host} has no VM {message.domain.vm}; locate the VM first")
+            raise NotFound(f"VM {message.domain.vm} is not on host {host}; locate the VM first")
         if copy.epoch != epoch:
-            raise Refused(f"{copy} has epoch {copy.epoch} on host {host}, and not {epoch}")
+            raise Refused(f"{copy} is at epoch {copy.epoch} on host {host}, not {epoch}")
         if not copy.until_s:
-            raise Refused(f"{copy} has no volume on an array that could decide on its owner")
+            raise Refused(f"{copy} has no volume on an array that could decide which host owns it")
         if self._of_vm(host, vm) is not None:
-            raise Refused(f"{copy} has a standby already")
+            raise Refused(f"{copy} already has a standby")
         state = context.host_group.state(host, vm)
         if state is not VmState.RUNNING:
             raise Refused(f"{copy} is {state}; only running VMs can be protected")
@@ -116,7 +116,7 @@ class AgentPairs:
         if primary is None:
             raise NotFound(f"host {host} has no pair {pair!r}")
         if primary.state.phase is not Phase.PROTECTED:
-            raise Refused(f"{primary.copy} has no complete standby now")
+            raise Refused(f"{primary.copy} doesn't have a fully synced standby")
         primary.switch("the VRM requested it")
         return VmState.RUNNING
 
@@ -147,13 +147,13 @@ class AgentPairs:
         """
         primary = self._of_vm(host, vm)
         if primary is not None:
-            await self._end(primary, "an order changes the VM")
+            await self._end(primary, "a command is changing the VM")
 
     def supersede(self, host: str, vm: str, epoch: int) -> None:
         """Drop a standby of ``vm`` that is to start on ``host`` at a later epoch."""
         for standby in self.standbys():
             if (standby.host, standby.vm) == (host, vm_number(vm)) and standby.epoch < epoch:
-                standby.end(f"the VM is to start here at epoch {epoch}")
+                standby.end(f"the VM is about to start here at epoch {epoch}")
 
     def make_way(self, begin: migration_pb2.Begin) -> None:
         """Drop a standby here whose VM is offered to its host at a later epoch.
@@ -164,7 +164,7 @@ class AgentPairs:
         for standby in self.standbys():
             here = (standby.host, standby.vm) == (begin.destination, vm_number(begin.vm))
             if here and standby.epoch < begin.epoch_there and not standby.is_taking_over:
-                standby.end("the VM has no standby any longer")
+                standby.end("the VM no longer has a standby")
 
     def end_host(self, host: str) -> None:
         """Forget all pairs of ``host``, which has lost its power."""

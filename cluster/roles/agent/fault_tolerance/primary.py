@@ -356,7 +356,7 @@ class Primary:
             self._course.end_copying()
         if self._course.phase is Phase.LOST:
             self._context.copies.drop_handed_over(self.copy)
-            reason = f"{reason}; its home array has given the VM away"
+            reason = f"{reason}; its home array has given the VM to another host"
         self._end(reason)
 
     async def _request(self, change: EpochChange) -> None:

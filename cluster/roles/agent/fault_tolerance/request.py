@@ -34,15 +34,13 @@ class ProtectionRequest:
         settings = pair_from_message(message.settings)
         check(domain.vm, pair_violations(settings))
         if not message.pair:
-            raise InvalidInput("pair: empty; give each pair an identity of its own")
+            raise InvalidInput("pair: empty; each pair needs a unique ID")
         if command.host == message.standby:
             raise InvalidInput(
-                f"VM {domain.vm} is on host {command.host}; its standby has to be on another one"
+                f"VM {domain.vm} is on host {command.host}; its standby must be on a different host"
             )
         if not 0 < epochs.before < epochs.paired < epochs.alone < epochs.taken:
-            raise InvalidInput(
-                f"VM {domain.vm}: the epochs of a pair have to rise, unlike {epochs}"
-            )
+            raise InvalidInput(f"VM {domain.vm}: a pair's epochs must increase, but got {epochs}")
         copying = MigrationRequest(
             migration=message.pair,
             vm=parse_vm_number(domain.vm),

@@ -56,7 +56,9 @@ class Standby:
         self._begin = begin
         self.spec = parse_vm_spec(begin.vm, begin.spec)
         if not self.spec.volumes:
-            raise InvalidInput(f"VM {begin.vm} has no volume, so no array can decide on its owner")
+            raise InvalidInput(
+                f"VM {begin.vm} has no volumes, so no array can decide which host owns it"
+            )
         self._course = StandbyStateMachine()
         self._context = context
         self._clock = context.clock
@@ -96,7 +98,7 @@ class Standby:
         incarnation = host_group.incarnation(self.host)
         if incarnation != begin.destination_incarnation:
             raise Refused(
-                f"host {self.host} is incarnation {incarnation} now; the pair was for "
+                f"host {self.host} is now at incarnation {incarnation}; the pair was for "
                 f"{begin.destination_incarnation}"
             )
         with host_group.change() as fleet:
@@ -133,7 +135,7 @@ class Standby:
                 await self._receive(call)
         finally:
             if not self._course.complete:
-                self._drop(f"host {self.primary} ended the first copy")
+                self._drop(f"host {self.primary} aborted the initial copy")
         if self._course.requested:
             await self.state.wait_until_ended()
             if self.state.phase is Phase.ALONE:
@@ -182,7 +184,7 @@ class Standby:
                 if not self._course.asked:
                     self._drop("the pair has ended")
             case other:
-                raise InvalidInput(f"a pair went on with {other or 'nothing'}")
+                raise InvalidInput(f"unexpected message for a pair: {other or 'nothing'}")
 
     def _apply(self, checkpoint: pb.Checkpoint) -> bool:
         """Replace the copy by ``checkpoint`` if that is complete; return whether it was."""
@@ -209,9 +211,9 @@ class Standby:
         if self.state.phase.ended or self._taking_over is not None:
             return
         if silent and not self._course.complete:
-            self.end(f"host {self.primary} stopped responding during the first copy")
+            self.end(f"host {self.primary} stopped responding during the initial copy")
         elif silent or self._course.requested:
-            why = "its host is silent" if silent else "its host requested it"
+            why = "its host is not responding" if silent else "its host requested it"
             self._taking_over = self._context.background.start(
                 f"taking over VM {self._begin.vm}", self._take_over(why), host=self.host
             )
@@ -243,7 +245,7 @@ class Standby:
         Raises ``Refused`` if the VM has another owner by then.
         """
         home = self.spec.volumes[0].array
-        return await request_offered(self._begin, home, self._context, "it runs elsewhere")
+        return await request_offered(self._begin, home, self._context, "it is running elsewhere")
 
     async def _resume(self, until_s: float) -> None:
         """Resume the guest, once its volumes have everything that it had written."""

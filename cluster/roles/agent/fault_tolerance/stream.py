@@ -34,7 +34,9 @@ class CheckpointStream(PageStream):
                 self._acknowledged = self._sent
                 return
             else:
-                raise StreamBroken(f"host {self._destination} answered a checkpoint wrongly")
+                raise StreamBroken(
+                    f"host {self._destination} sent an invalid response to a checkpoint"
+                )
 
     async def request_take_over(self, request: pb.TakeOver) -> None:
         """Return once the standby runs the VM."""

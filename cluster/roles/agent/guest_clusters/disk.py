@@ -133,7 +133,7 @@ class ClusterDisk:
         array = self._context.shared[volume.array]
         reply: pb.LookReply = await _answer(array.Look(request, timeout=self._context.time_limit_s))
         if reply.unreadable:
-            raise GuestSilent(f"a reservation keeps {copy} from reading {guest.cluster.name}")
+            raise GuestSilent(f"a reservation prevents {copy} from reading {guest.cluster.name}")
         return reply
 
     def _next_order(self) -> int:

@@ -62,7 +62,7 @@ class Guest:
         """Return the volume with its present size. Raises ``GuestSilent``."""
         found = cluster_volume(self.copy, self.cluster)
         if found is None or found[1].attachment != self.attachment:
-            raise GuestSilent(f"{self.copy} no longer has the volume {self.cluster.name}")
+            raise GuestSilent(f"{self.copy} no longer has volume {self.cluster.name}")
         return found[1]
 
     def state(self) -> VmState | None:
@@ -83,7 +83,7 @@ class Guest:
     def check_works(self) -> None:
         """Raise ``GuestSilent`` unless it works. Call it right before each message."""
         if not self.works():
-            raise GuestSilent(f"the guest of {self.copy} does not work now")
+            raise GuestSilent(f"the guest in {self.copy} is not working")
 
     async def check_may_answer(self) -> None:
         """Await the outcome of any hand-over; raise ``GuestSilent`` unless the guest works."""

@@ -109,7 +109,7 @@ class Member:
         try:
             while self.role is not Role.ACTIVE:
                 if self.takeovers > takeovers and self.role is Role.STANDBY:
-                    raise Refused(f"another member has taken over {self._cluster.name} meanwhile")
+                    raise Refused(f"another member took over {self._cluster.name} in the meantime")
                 await self.guest.check_may_answer()
                 self.changed.set()
                 await self._clock.sleep(CHECK_S)
@@ -121,7 +121,7 @@ class Member:
         async with self._writing:
             self.guest.check_works()
             if not self._disk.settled:
-                raise GuestSilent(f"a write of {self.guest.copy} may still be on its way")
+                raise GuestSilent(f"a write from {self.guest.copy} may still be in flight")
             return self._turns.grant(ticket)
 
     def alive(self) -> list[str]:
@@ -173,7 +173,7 @@ class Member:
                 if not self.guest.copy.changes_owner:
                     self._note_interruption()
                 await self._pause()
-        self._waiting.refuse(GuestSilent(f"the guest of {self.guest.copy} is gone"))
+        self._waiting.refuse(GuestSilent(f"the guest in {self.guest.copy} is gone"))
 
     async def _step(self) -> None:
         """Do the most urgent thing, or wait for the next one."""
@@ -283,7 +283,7 @@ class Member:
             self.takeovers += 1
             self._sign_s = -math.inf
             name = look.signs[victim].name if victim in look.signs else vm_id(victim)
-            self.guest.report(TAKEOVER, f"has evicted {name} from {self._title}")
+            self.guest.report(TAKEOVER, f"evicted {name} from {self._title}")
 
     async def _become_active(self, look: VolumeObservation) -> None:
         """Write a sign first: once that is confirmed, no earlier write of this VM takes effect."""
@@ -296,7 +296,7 @@ class Member:
             await self._write()
         self.role = Role.ACTIVE
         if before is not None and takes_over:
-            self.guest.report(TAKEOVER, f"has taken over {self._title} from {before.name}")
+            self.guest.report(TAKEOVER, f"took over {self._title} from {before.name}")
         elif not self._served:
             self.guest.report(ACTIVE, f"is active in {self._title}")
         self._served = True
@@ -305,7 +305,7 @@ class Member:
         """Stop serving, and forget where the log ends."""
         if self.role is Role.ACTIVE:
             how = "had a write refused" if conflict else "was evicted"
-            self.guest.report(REFUSED, f"{how}, and is no longer active in {self._title}")
+            self.guest.report(REFUSED, f"{how} and is no longer active in {self._title}")
             self._look_s = -math.inf
         self.role, self._complete, self._served = Role.JOINING, False, False
         self._turns.drop()

@@ -117,9 +117,7 @@ class Members(ClusterMembersServicer):
         copy = self._context.copies.newest(vm)
         member = None if copy is None else self._member(copy)
         if member is None:
-            raise GuestSilent(
-                f"VM {vm_id(vm)} does not run here with the volume of a guest cluster"
-            )
+            raise GuestSilent(f"VM {vm_id(vm)} is not running here with a guest cluster volume")
         return member
 
     def _member(self, copy: VmCopy) -> Member | None:
@@ -141,5 +139,7 @@ class Members(ClusterMembersServicer):
         if guest.state() is None:
             return None
         member = self._members[copy] = Member(guest)
-        context.background.keep_running("running a cluster's member", member.run, host=copy.host)
+        context.background.keep_running(
+            "running a guest cluster member", member.run, host=copy.host
+        )
         return member

@@ -12,10 +12,10 @@ from fusion.vms.guest_faults.faults import STAYS_DOWN, GuestFaultResponse
 KIND = "vm.guest-fault"
 
 _RESPONSES = {
-    GuestFaultResponse.RESTART: "its host boots it again",
-    GuestFaultResponse.STOP: "the VM is to be stopped",
+    GuestFaultResponse.RESTART: "its host is rebooting it",
+    GuestFaultResponse.STOP: "the VM will be stopped",
     GuestFaultResponse.LEAVE: STAYS_DOWN,
-    GuestFaultResponse.FAILOVER: "the VRM is to restart it",
+    GuestFaultResponse.FAILOVER: "the VRM will restart it",
 }
 
 #: Responses after which the guest works again.
@@ -38,7 +38,7 @@ class GuestWatch:
         """Report that a guest whose hang was detected has continued, which clears its alarm."""
         copy = self._copies.get(host, vm)
         if copy is not None:
-            self._notices.add_about_vm(KIND, copy, "has a guest that works again", severe=False)
+            self._notices.add_about_vm(KIND, copy, "has a working guest again", severe=False)
 
     def _follow(self, _: FleetView) -> None:
         for detected in self._faults.take_detections():

@@ -76,7 +76,7 @@ class Hibernation:
         if self._cancelled:
             return  # a repetition
         if self.progress.deciding or self.progress.ended.is_set():
-            raise Refused(f"{self._copy} can no longer be kept from hibernating")
+            raise Refused(f"it is too late to stop {self._copy} from hibernating")
         self._cancelled = True
         self._interruption.interrupt(Refused("it was cancelled"))
 
@@ -139,7 +139,7 @@ class Hibernation:
         if reply.granted:
             self._drop()
         elif reply.epoch == self._epochs.now:
-            raise Refused(f"storage {self._copy.volumes[0].array} does not have all of its memory")
+            raise Refused(f"storage {self._copy.volumes[0].array} is missing some of its memory")
         else:
             self._discard(reply.epoch)
 
@@ -182,7 +182,7 @@ class Hibernation:
         self.progress.succeed(self._epochs.image)
 
     def _discard(self, epoch: int) -> None:
-        why = f"storage {self._copy.volumes[0].array} has epoch {epoch} of it"
+        why = f"storage {self._copy.volumes[0].array} has it at epoch {epoch}"
         self._context.copies.discard([self._copy], why)
         self.progress.fail(epoch, why)
 
@@ -192,7 +192,7 @@ class Hibernation:
         if not context.copies.has(copy):
             return
         context.renewals.freeze_expired(context.clock.now())  # leases may have ended meanwhile
-        context.copies.unfreeze([copy], FreezeCause.HAND_OVER, "it stays")
+        context.copies.unfreeze([copy], FreezeCause.HAND_OVER, "it is staying on this host")
         with context.host_group.change() as fleet:
             fleet.hibernation.end(self.host, self.vm)
             fleet.memories.keep(self.host, self.vm, self._ram, fleet.now_s)

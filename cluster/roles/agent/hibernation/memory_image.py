@@ -122,7 +122,7 @@ class MemoryImageReader:
         ram = self._reader.ram
         whole = ram.complete and ram.pages == self._pages  # each page is stored once
         if self._final is None or not whole or ram.digest() != self._final.memory_digest:
-            raise Refused(f"the memory image of VM {vm_id(self._vm)} is not complete")
+            raise Refused(f"the memory image of VM {vm_id(self._vm)} is incomplete")
         return GuestState.unpacked(self._final.guest)
 
 

@@ -56,16 +56,17 @@ class ImageOrders:
         host, vm = message.command.host, parse_vm_number(message.vm)
         epochs = HibernationEpochs(message.epoch, message.image_epoch, message.epoch_back)
         if not message.order or not 0 < epochs.now < epochs.image < epochs.back:
-            raise InvalidInput(f"VM {message.vm}: an order needs a name, and epochs that rise")
+            raise InvalidInput(f"VM {message.vm}: a command needs a name and increasing epochs")
         copy = self._context.copies.get(host, vm)
         if copy is None:
-            raise NotFound(f"host {host} has no VM {message.vm}; locate the VM first")
+            raise NotFound(f"VM {message.vm} is not on host {host}; locate the VM first")
         if copy.epoch != epochs.now:
             raise Refused(
-                f"{copy} has epoch {copy.epoch} on host {host}; it was to hibernate at {epochs.now}"
+                f"{copy} is at epoch {copy.epoch} on host {host}, but the hibernation was for "
+                f"epoch {epochs.now}"
             )
         if not copy.until_s:
-            raise Refused(f"{copy} has no volume on an array that could keep its memory")
+            raise Refused(f"{copy} has no volume on an array that could store its memory")
         self.begin(
             Hibernation(
                 message.order,
@@ -87,7 +88,7 @@ class ImageOrders:
 
         if message.order not in self._known:
             if not message.order:
-                raise InvalidInput(f"VM {message.domain.vm}: an order needs a name")
+                raise InvalidInput(f"VM {message.domain.vm}: a command needs a name")
             self.begin(Wake(message, check, self._context, self._images))
         return VmState.RESUMING
 
@@ -122,7 +123,7 @@ class ImageOrders:
         """Carry out ``order`` in a task, which ends with the power of its host."""
         self._known[order.order] = order
         task = self._tasks[order.order] = self._context.background.start(
-            f"order {order.order}", order.run(), host=order.host
+            f"command {order.order}", order.run(), host=order.host
         )
         task.add_done_callback(lambda _: self._tasks.pop(order.order, None))
         while len(self._known) > KEPT and next(iter(self._known)) not in self._tasks:
@@ -131,5 +132,5 @@ class ImageOrders:
     def _find(self, order: str) -> ImageOrder:
         found = self._known.get(order)
         if found is None:
-            raise NotFound(f"no order {order!r} is known here; the home array has its outcome")
+            raise NotFound(f"command {order!r} is unknown here; the home array has its outcome")
         return found

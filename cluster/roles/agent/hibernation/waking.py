@@ -45,7 +45,7 @@ class Wake:
         self.progress = OrderProgress()
         spec = parse_vm_spec(domain.vm, domain.spec)
         if not spec.volumes or not 0 < message.image_epoch < domain.epoch:
-            raise InvalidInput(f"VM {domain.vm} has no image of epoch {message.image_epoch}")
+            raise InvalidInput(f"VM {domain.vm} has no image for epoch {message.image_epoch}")
         self._incarnation = command.incarnation
         self._domain = domain
         self._image_epoch = message.image_epoch
@@ -59,7 +59,10 @@ class Wake:
         self._cancelled = False
         for array in spec.arrays:
             if array not in context.surroundings.arrays:
-                raise Refused(f"host {self.host} has no storage {array}, where the VM has a volume")
+                raise Refused(
+                    f"host {self.host} is not connected to storage {array}, where the VM has a "
+                    "volume"
+                )
         with context.host_group.change() as fleet:
             fleet.migrations.expect(self.host, self.vm, spec)
 
@@ -68,7 +71,7 @@ class Wake:
         if self._cancelled:
             return  # a repetition
         if self.progress.deciding or self.progress.ended.is_set():
-            raise Refused(f"VM {self._domain.vm} can no longer be kept from waking")
+            raise Refused(f"it is too late to stop VM {self._domain.vm} from waking")
         self._cancelled = True
         self._interruption.interrupt(Refused("it was cancelled"))
 
@@ -85,7 +88,7 @@ class Wake:
             self.progress.fail(self._image_epoch, str(failure))
         except Exception as error:
             why = self._context.background.report_failure(
-                f"wake of VM {vm_id(self.vm)}", error, host=self.host, vm=self.vm
+                f"waking VM {vm_id(self.vm)}", error, host=self.host, vm=self.vm
             )
             self.progress.fail(self._image_epoch, str(why))
         finally:
@@ -137,7 +140,9 @@ class Wake:
             clock=context.clock,
         )
         if not reply.granted:
-            raise Refused(f"storage {home} has epoch {reply.epoch} of it: its image is void")
+            raise Refused(
+                f"storage {home} has it at epoch {reply.epoch}, so its image is no longer valid"
+            )
         arrival = Arrival(
             host=self.host,
             incarnation=self._incarnation,

@@ -85,7 +85,7 @@ class MemoryImageWriter:
             except grpc.aio.AioRpcError as failure:
                 if failure.code() not in NO_ANSWER or clock.now() >= until_s:
                     reason = reason_of(failure)
-                    why = f"storage {array} did not take its memory: {reason}"
+                    why = f"storage {array} failed to save its memory: {reason}"
                     raise Refused(caused_by(why, reason)) from None
             await clock.sleep(RETRY_GAP * limit_s)
         self._progress.done_bytes += part.stored_bytes

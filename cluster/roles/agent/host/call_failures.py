@@ -20,11 +20,11 @@ class CallFailures:
         """Note a failed call; further ones before a success are not logged."""
         if self._since_s is None:
             self._since_s = self._clock.now()
-            log.warning(f"{self._what} failed; it is repeated until it succeeds", reason=reason)
+            log.warning(f"{self._what} failed; retrying until it succeeds", reason=reason)
 
     def note_success(self) -> None:
         """Note a successful call."""
         if self._since_s is not None:
             lasting_s = self._clock.now() - self._since_s
-            log.info(f"{self._what} succeeds again", outage_s=round(lasting_s, 3))
+            log.info(f"{self._what} is working again", outage_s=round(lasting_s, 3))
             self._since_s = None

@@ -42,8 +42,8 @@ class Membership:
         """
         if generation < self.generation:
             raise Refused(
-                f"this comes from VRM generation {generation}, "
-                f"but generation {self.generation} has taken over"
+                f"this request is from VRM generation {generation}, but generation "
+                f"{self.generation} has taken over"
             )
         if generation > self.generation:
             self.generation = generation
@@ -60,8 +60,8 @@ class Membership:
         current = self._sessions.get(host, 0)
         if session < current:
             raise Refused(
-                f"this request belongs to session {session} of host {host}, which has ended; "
-                f"its session is {current} now"
+                f"this request belongs to host {host}'s session {session}, which has ended; the "
+                f"current session is {current}"
             )
         if session > current:
             self.note_registered({host: incarnation}, session)

@@ -99,4 +99,4 @@ class DatedNotices:
         """Queue ``message`` with its time for the VRM, and log the same."""
         now_s = self._clocks.now(host)
         self._notices.add(kind, message, host=host, vm=vm, severe=severe, host_time_s=now_s)
-        log.warning(f"{message} (at {now_s:.3f} s of its clock)", kind=kind)
+        log.warning(f"{message} (at {now_s:.3f} s on the host's clock)", kind=kind)

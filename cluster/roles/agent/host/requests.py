@@ -84,11 +84,11 @@ class Requests:
             raise PoweredOff(command.host)
         if command.incarnation != incarnation:
             raise Refused(
-                f"host {command.host} is incarnation {incarnation} now; "
-                f"the request was for {command.incarnation}"
+                f"host {command.host} is now at incarnation {incarnation}; the request was for "
+                f"{command.incarnation}"
             )
         if not command.request_id:
-            raise InvalidInput("command.request_id: empty; give each request an id of its own")
+            raise InvalidInput("command.request_id: empty; each request needs a unique ID")
         self.membership.accept_generation(command.vrm_generation)
         key = CommandKey(command.host, incarnation, command.request_id)
         if not self.commands.has(key):

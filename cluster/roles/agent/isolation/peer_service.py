@@ -24,7 +24,7 @@ class PeerService(arbiter_pb2_grpc.ArbiterServicer):
     @unary
     async def Ping(self, request: arbiter_pb2.PingRequest) -> arbiter_pb2.PingReply:
         if not self._host_group.powered:
-            raise Silent("no host here has power")
+            raise Silent("no host here is powered on")
         for watch in self._quorums if request.changed else ():
             watch.note_change(request.changed)
         return arbiter_pb2.PingReply(hosts=self._host_group.powered if request.counts_votes else ())

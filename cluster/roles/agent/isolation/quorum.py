@@ -93,7 +93,7 @@ class QuorumWatch:
         """Keep time from being skipped while a watchdog runs out."""
         conditions.intervals_s.add(self._round_s)
         if self._armed and not self._is_quorate:
-            conditions.busy_with("a watchdog runs out")
+            conditions.busy_with("a watchdog is about to expire")
 
     async def _count(self) -> None:
         hosts = self._powered()
@@ -143,7 +143,7 @@ class QuorumWatch:
         try:
             reply = await self._watchdogs[BMC].Feed(request, timeout=self._round_s)
         except grpc.aio.AioRpcError as failure:
-            log.warning("the watchdog does not answer", reason=failure.details())
+            log.warning("the watchdog is not responding", reason=failure.details())
         else:
             self._votes.voters = tuple(reply.voters)
 

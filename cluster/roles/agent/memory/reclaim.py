@@ -19,18 +19,19 @@ from fusion.hosts.memory.places import Mechanism
 _NEWS = {
     Mechanism.SHARING: (
         "host.memory",
-        "shares zero pages, since its VMs have more memory than it has",
-        "no longer shares zero pages",
+        "is sharing zero pages because its memory is overcommitted",
+        "stopped sharing zero pages",
     ),
     Mechanism.BALLOONING: (
         "host.memory",
-        "takes memory that guests do not need (ballooning)",
-        "returns all memory that it took from guests (ballooning ends)",
+        "is reclaiming memory that guests don't need (ballooning)",
+        "stopped ballooning and returned all reclaimed memory to its guests",
     ),
     Mechanism.SWAPPING: (
         "host.swapping",
-        "swaps pages out, since balloons free too little memory; VMs that need them are slower",
-        "no longer swaps pages out",
+        "is swapping because ballooning didn't free enough memory; VMs that need the swapped "
+        "pages will be slower",
+        "stopped swapping",
     ),
 }
 
@@ -70,7 +71,7 @@ class MemoryReclaim:
         use = self._host_group.memory_use
         if use is not None:
             self._silent[array] = None
-            why = f"pages that it needs are swapped out, and {array} does not return them"
+            why = f"pages it needs are swapped out, and {array} is not returning them"
             self._copies.freeze(self._waiting(use, array), FreezeCause.MEMORY, lambda _: why)
 
     def note_answer(self, array: str) -> None:
@@ -79,7 +80,7 @@ class MemoryReclaim:
             return
         del self._silent[array]
         again = [copy for copy in self._copies.frozen() if _home(copy) == array]
-        self._copies.unfreeze(again, FreezeCause.MEMORY, f"{array} returns its swapped pages")
+        self._copies.unfreeze(again, FreezeCause.MEMORY, f"{array} is returning its swapped pages")
 
     def _waiting(self, use: MemoryUse, array: str) -> list[VmCopy]:
         names: Callable[[int], str] = self._host_group.view.hosts.names.__getitem__

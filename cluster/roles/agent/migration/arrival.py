@@ -89,9 +89,9 @@ async def read_offer(call: Any, context: MigrationContext, what: str) -> pb.Begi
         async with context.clock.timeout(context.silence_s):
             first = await call.read()
     except TimeoutError:
-        raise InvalidInput(f"{what} did not begin with an offer in time") from None
+        raise InvalidInput(f"{what} didn't start with an offer in time") from None
     if not isinstance(first, pb.Outgoing) or not first.HasField("begin"):
-        raise InvalidInput(f"{what} has to begin with an offer")
+        raise InvalidInput(f"{what} must start with an offer")
     return first.begin
 
 
@@ -117,7 +117,6 @@ async def request_offered(begin: pb.Begin, home: str, context: MigrationContext,
     )
     if not reply.granted:
         raise Refused(
-            f"storage {home} has epoch {reply.epoch} of VM {begin.vm}, "
-            f"no longer {begin.epoch}: {why}"
+            f"storage {home} now has VM {begin.vm} at epoch {reply.epoch}, not {begin.epoch}: {why}"
         )
     return sent_s + float(reply.lease_s)

@@ -36,7 +36,7 @@ def unpack(packed: Data, compression: Compression, size_bytes: int) -> Data:
             inside = _unpacked(packed.view, compression, size_bytes)
         except (RuntimeError, zstandard.ZstdError) as error:
             raise FusionError(
-                f"pages packed with {compression} arrived damaged: {error}"
+                f"pages compressed with {compression} arrived damaged: {error}"
             ) from error
         data = Data(inside, 0)
     if data.size_bytes != size_bytes:
@@ -45,7 +45,7 @@ def unpack(packed: Data, compression: Compression, size_bytes: int) -> Data:
 
 
 def _damaged(compression: Compression, why: str) -> FusionError:
-    return FusionError(f"pages packed with {compression} arrived damaged: {why}")
+    return FusionError(f"pages compressed with {compression} arrived damaged: {why}")
 
 
 def _unpacked(packed: memoryview, compression: Compression, size_bytes: int) -> bytes:
@@ -57,7 +57,7 @@ def _unpacked(packed: memoryview, compression: Compression, size_bytes: int) -> 
             raise RuntimeError("the frame is longer than expected")
         return data
     if zstandard.frame_content_size(packed) != size_bytes:
-        raise zstandard.ZstdError("the frame has another size than expected")
+        raise zstandard.ZstdError("the frame is not the expected size")
     return _zstd_decompressor().decompress(packed)
 
 

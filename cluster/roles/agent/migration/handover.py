@@ -42,7 +42,7 @@ class GuestState:
     def unpacked(data: bytes) -> GuestState:
         """Return the state in ``data``. Raises ``InvalidInput`` if it is too short."""
         if len(data) < _COUNTERS.size:
-            raise InvalidInput(f"the state of a guest has {len(data)} bytes, which is no state")
+            raise InvalidInput(f"invalid guest state ({len(data)} bytes)")
         used_mhz_s, ready_s, added_load, hog_bytes_s, last = _COUNTERS.unpack_from(data)
         counters = VmCounters(
             used_mhz_s,

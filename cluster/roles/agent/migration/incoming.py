@@ -44,7 +44,7 @@ class IncomingMigration:
         self._begin = begin
         self._spec = parse_vm_spec(begin.vm, begin.spec)
         if not self._spec.volumes:
-            raise InvalidInput(f"VM {begin.vm} has no volume, so no array can hand it over")
+            raise InvalidInput(f"VM {begin.vm} has no volumes, so no array can hand it over")
         self._context = context
         self._clock = context.clock
         self._ingress = context.links.ingress[self.host]
@@ -59,12 +59,15 @@ class IncomingMigration:
         incarnation = host_group.incarnation(self.host)
         if incarnation != begin.destination_incarnation:
             raise Refused(
-                f"host {self.host} is incarnation {incarnation} now; "
-                f"the migration was for {begin.destination_incarnation}"
+                f"host {self.host} is now at incarnation {incarnation}; the migration was for "
+                f"{begin.destination_incarnation}"
             )
         for array in self._spec.arrays:
             if array not in self._context.surroundings.arrays:
-                raise Refused(f"host {self.host} has no storage {array}, where the VM has a volume")
+                raise Refused(
+                    f"host {self.host} is not connected to storage {array}, where the VM has a "
+                    "volume"
+                )
         with host_group.change() as fleet:
             fleet.migrations.expect(self.host, self.vm, self._spec)
 
@@ -106,7 +109,7 @@ class IncomingMigration:
             if isinstance(message, Data):
                 reader.compare(message)
             elif reader.awaits_data:
-                raise InvalidInput("a migration went on without the data of its pages")
+                raise InvalidInput("a migration continued without its page data")
             else:
                 match message.WhichOneof("what"):
                     case "pages":
@@ -117,7 +120,9 @@ class IncomingMigration:
                     case "final":
                         return message.final
                     case other:
-                        raise InvalidInput(f"a migration went on with {other or 'nothing'}")
+                        raise InvalidInput(
+                            f"unexpected message in a migration: {other or 'nothing'}"
+                        )
             late = self._clock.now() - acknowledged_s > limit_s  # the source waits
             new_messages = reader.messages - acknowledged
             if (new_messages > 0) if ended else (late or new_messages == ACKNOWLEDGED):
@@ -133,7 +138,7 @@ class IncomingMigration:
         except TimeoutError:
             raise Refused(f"host {self.source} sent nothing for {limit_s:g} s") from None
         if message is grpc.aio.EOF:
-            raise Refused(f"host {self.source} ended the migration before the hand-over")
+            raise Refused(f"host {self.source} aborted the migration before the handover")
         received: pb.Outgoing | Data = message
         return received
 
@@ -142,7 +147,8 @@ class IncomingMigration:
         ram = self._reader.ram
         if not ram.complete or ram.digest() != final.memory_digest:
             raise Refused(
-                f"the memory of VM {self._begin.vm} did not arrive as it was at host {self.source}"
+                f"the memory received for VM {self._begin.vm} doesn't match the original on host "
+                f"{self.source}"
             )
         return GuestState.unpacked(final.guest)
 
@@ -180,7 +186,9 @@ class IncomingMigration:
         Raises ``Refused`` if the VM has another owner by then.
         """
         home = self._spec.volumes[0].array
-        return await request_offered(self._begin, home, self._context, "the migration is void")
+        return await request_offered(
+            self._begin, home, self._context, "the migration is no longer valid"
+        )
 
     async def _resume(self, guest: GuestState, final: pb.Final, until_s: float) -> None:
         """Resume the VM here with the state of its guest, and with its ports."""

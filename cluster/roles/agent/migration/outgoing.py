@@ -58,8 +58,8 @@ class OutgoingMigration:
         """Cancel the migration. Raises ``Refused`` if it has reached the hand-over, or its end."""
         if self.progress.phase is not Phase.PRE_COPY:
             raise Refused(
-                f"migration {self.request.migration} can no longer be cancelled: "
-                f"{self._copy} is being handed over to host {self.request.destination}, or was"
+                f"migration {self.request.migration} can no longer be cancelled: the handover of "
+                f"{self._copy} to host {self.request.destination} has already started"
             )
         self._interruption.interrupt(Abandoned("it was cancelled"))
 
@@ -161,7 +161,7 @@ class OutgoingMigration:
         """Freeze the guest and send the rest of it."""
         copy, request, context = self._copy, self.request, self._context
         self._rounds.count_writes()
-        self._copies.freeze([copy], FreezeCause.HAND_OVER, lambda _: "it is handed over")
+        self._copies.freeze([copy], FreezeCause.HAND_OVER, lambda _: "it is being handed over")
         self._check_present()
         self._paused_s = self._clock.now()
         self.progress.phase = Phase.HAND_OVER
@@ -212,7 +212,7 @@ class OutgoingMigration:
         request, now_s = self.request, self._clock.now()
         if self._is_present():
             self._context.renewals.freeze_expired(now_s)  # leases may have ended in the meantime
-            self._copies.unfreeze([self._copy], FreezeCause.HAND_OVER, "it stays")
+            self._copies.unfreeze([self._copy], FreezeCause.HAND_OVER, "it is staying on this host")
             with self._context.host_group.change() as fleet:
                 fleet.migrations.end_migration(request.host, request.vm)
                 rounds = self._rounds
@@ -248,7 +248,7 @@ class OutgoingMigration:
         elif reply.epoch == request.destination_epoch:
             self._drop(None)
         else:
-            later = f"storage {home} has epoch {reply.epoch} of it"
+            later = f"storage {home} has it at epoch {reply.epoch}"
             self._copies.discard([self._copy], later)
             self._end(Phase.STAYED, request.epoch, None, f"{why}; {later}")
 
@@ -303,6 +303,8 @@ class OutgoingMigration:
         copy, now_s = self._copy, self._clock.now()
         if not copy.leased(now_s):
             ended = " and ".join(copy.ended(now_s))
-            raise Abandoned(f"its lease on {ended} has ended; try again once storage answers")
+            raise Abandoned(
+                f"its lease on {ended} has expired; try again once the storage responds"
+            )
         if copy.causes & ~FreezeCause.HAND_OVER:
-            raise Abandoned(f"host {self.request.host} froze it; try again once it runs")
+            raise Abandoned(f"host {self.request.host} froze it; try again once it is running")

@@ -117,10 +117,10 @@ class PageReader:
     def _expect(self, message: pb.Pages) -> None:
         """Expect the data of ``message`` next."""
         if len(message.data_pages) != len(message.group):
-            raise InvalidInput("data_pages: one number for each group is needed")
+            raise InvalidInput("data_pages: needs one number per group")
         compression = COMPRESSION_OF.get(message.compression)
         if compression is None:
-            raise InvalidInput(f"compression: {message.compression} is unknown")
+            raise InvalidInput(f"compression: unknown value {message.compression}")
         self._compression = compression
         self._made = _made(self._seed, message, self._content[message.group[:]])
         self._due_pages = sum(message.data_pages)
@@ -128,13 +128,13 @@ class PageReader:
     def compare(self, packed: Data) -> None:
         """Compare the next data with its expected content. Raises ``FusionError`` if it differs."""
         if not self.awaits_data:
-            raise InvalidInput("data arrived without the pages to which it belongs")
+            raise InvalidInput("data arrived without its pages")
         pages = min(DATA_PAGES, self._due_pages)
         data = codec.unpack(packed, self._compression, pages * PAGE_BYTES)
         at = data.start
         for piece in next(self._made):
             if not data.inside.startswith(piece, at):  # compares without a copy
-                raise Refused("pages did not arrive as they were; the copy is of no use")
+                raise Refused("pages were corrupted in transit; the copy is unusable")
             at += len(piece)
         self._due_pages -= pages
         self.messages += not self.awaits_data

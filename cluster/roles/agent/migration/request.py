@@ -41,18 +41,18 @@ class MigrationRequest:
         settings = migration_from_message(message.settings, MigrationSettings())
         epochs = (domain.epoch, message.epoch_there, message.epoch_back)
         if not message.migration:
-            raise InvalidInput("migration: empty; give each migration an identity of its own")
+            raise InvalidInput("migration: empty; each migration needs a unique ID")
         if command.host == message.destination:
-            raise InvalidInput(f"VM {vm} is on host {command.host}; migrate it to another one")
+            raise InvalidInput(f"VM {vm} is already on host {command.host}; choose another host")
         if domain.vm != vm or not 0 < epochs[0] < epochs[1] < epochs[2]:
             raise InvalidInput(
-                f"VM {vm}: the epochs at the source, at the destination and for taking it back "
-                f"are {epochs[0]}, {epochs[1]} and {epochs[2]}; each has to be above the one before"
+                f"VM {vm}: the source, destination and rollback epochs are {epochs[0]}, "
+                f"{epochs[1]} and {epochs[2]}; each must be higher than the one before"
             )
         if settings.compression_threads < 1 or not settings.downtime_s > 0:
             raise InvalidInput(
-                f"VM {vm}: {settings.compression_threads} threads and a downtime target of "
-                f"{settings.downtime_s:g} s; give at least 1 and more than 0"
+                f"VM {vm}: got {settings.compression_threads} threads and a downtime target of "
+                f"{settings.downtime_s:g} s; threads must be at least 1, and the target above 0"
             )
         return MigrationRequest(
             migration=message.migration,

@@ -74,7 +74,7 @@ class AgentMigrations:
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
         """Refuse a skip during a migration, which goes on even if the VRM with its task is dead."""
         if self._outgoing or self._incoming:
-            conditions.busy_with("a migration is under way")
+            conditions.busy_with("a migration is in progress")
 
     # At the source
 
@@ -90,11 +90,11 @@ class AgentMigrations:
         request = MigrationRequest.of(message)
         copy = self._context.copies.get(request.host, request.vm)
         if copy is None:
-            raise NotFound(f"host {request.host} has no VM {message.vm}; locate the VM first")
+            raise NotFound(f"VM {message.vm} is not on host {request.host}; locate the VM first")
         if copy.epoch != request.epoch:
             raise Refused(
-                f"{copy} has epoch {copy.epoch} on host {request.host}; "
-                f"it was to be migrated at {request.epoch}"
+                f"{copy} is at epoch {copy.epoch} on host {request.host}, but the migration was "
+                f"for epoch {request.epoch}"
             )
         if not copy.until_s:
             raise Refused(f"{copy} has no volume on an array that could hand it over")
@@ -142,9 +142,9 @@ class AgentMigrations:
             if (incoming.host, incoming.migration) == (host, migration):
                 if incoming.deciding is not None:
                     raise Refused(f"VM {request.vm} is being handed over to host {host}")
-                incoming.drop(Refused(f"the VRM ended migration {migration}"))
+                incoming.drop(Refused(f"the VRM aborted migration {migration}"))
                 return VmState.STOPPED
-        raise NotFound(f"no migration {migration!r} is under way to or from host {host}")
+        raise NotFound(f"migration {migration!r} is not in progress to or from host {host}")
 
     async def watch(self, migration: str) -> AsyncIterator[agent_pb2.MigrationProgress]:
         """Yield the progress of a migration until its outcome.
@@ -175,7 +175,7 @@ class AgentMigrations:
         begin = await read_offer(call, self._context, "a migration")
         incoming = IncomingMigration(begin, self._context)
         if (incoming.host, incoming.migration) in self._refused:
-            raise Refused(f"the VRM ended migration {incoming.migration}")
+            raise Refused(f"the VRM aborted migration {incoming.migration}")
         self.make_way(begin)
         incoming.reserve_room()
         self._incoming[incoming.host, incoming.vm] = incoming
@@ -194,7 +194,7 @@ class AgentMigrations:
         """Drop an arriving ``vm`` if it is to start here at a later epoch."""
         for incoming in self.incoming:
             if (incoming.host, vm_id(incoming.vm)) == (host, vm) and incoming.epoch < epoch:
-                incoming.drop(Refused(f"VM {vm} is to start on host {host} at epoch {epoch}"))
+                incoming.drop(Refused(f"VM {vm} is about to start on host {host} at epoch {epoch}"))
 
     def end(self, host: str) -> None:
         """Drop all migrations of ``host``, which has lost its power."""
@@ -215,7 +215,7 @@ class AgentMigrations:
         known = self._known.get(migration)
         if known is None:
             raise NotFound(
-                f"no migration {migration!r} is known here; its home array has the outcome"
+                f"migration {migration!r} is unknown here; its home array has the outcome"
             )
         return known
 

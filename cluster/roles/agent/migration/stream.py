@@ -67,7 +67,7 @@ class PageStream:
         await self._write(pb.Outgoing(begin=begin))
         answer = await self._read()
         if not answer.HasField("accepted"):
-            raise StreamBroken(f"host {self._destination} answered an offer with something else")
+            raise StreamBroken(f"host {self._destination} sent an unexpected response to an offer")
         return answer.accepted.bytes_s or math.inf
 
     def allow_silence(self, limit_s: float) -> None:
@@ -107,13 +107,17 @@ class PageStream:
         await self._write(pb.Outgoing(final=final))
         answer = await self._read()
         if not answer.HasField("resumed"):
-            raise StreamBroken(f"host {self._destination} answered a hand-over with something else")
+            raise StreamBroken(
+                f"host {self._destination} sent an unexpected response to a handover"
+            )
         return answer.resumed.after_final_s
 
     async def _read_acknowledgement(self) -> None:
         answer = await self._read()
         if not answer.HasField("taken"):
-            raise StreamBroken(f"host {self._destination} answered pages with something else")
+            raise StreamBroken(
+                f"host {self._destination} sent an unexpected response to memory pages"
+            )
         self._acknowledged = answer.taken.messages
         self.checked_pages = answer.taken.checked_pages
 
@@ -136,14 +140,14 @@ class PageStream:
         except (grpc.aio.AioRpcError, asyncio.InvalidStateError):
             raise await self._broken() from None
         if answer is grpc.aio.EOF:
-            raise StreamBroken(f"host {self._destination} ended the migration")
+            raise StreamBroken(f"host {self._destination} aborted the migration")
         message: pb.Incoming = answer
         return message
 
     def _timed_out(self) -> StreamBroken:
         return StreamBroken(
-            f"host {self._destination} did not answer for {self._time_limit_s:g} s "
-            "on the migration network"
+            f"host {self._destination} didn't respond for {self._time_limit_s:g} s on the "
+            "migration network"
         )
 
     async def _broken(self) -> StreamBroken:

@@ -120,7 +120,7 @@ class HostFirewall:
                     await self._changed.wait()
         except TimeoutError:
             code = grpc.StatusCode.DEADLINE_EXCEEDED if in_time else grpc.StatusCode.UNAVAILABLE
-            nothing, details = grpc.aio.Metadata(), "no response: the connection is refused"
+            nothing, details = grpc.aio.Metadata(), "no response: the connection was refused"
             raise grpc.aio.AioRpcError(code, nothing, nothing, details) from None
         return None if limit_s is None else limit_s - (self._clock.now() - began_s)
 

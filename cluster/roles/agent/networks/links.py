@@ -45,7 +45,7 @@ class HostLinks:
         """Notify the VRM of the uplinks of ``host``, which has booted, if any has no link."""
         without = self._without_link(host)
         if without:
-            self._notify(host, f"has no link at {', '.join(without)}", severe=True)
+            self._notify(host, f"has no link on {', '.join(without)}", severe=True)
 
     def _report_change(self, uplink: Uplink, *, up: bool) -> None:
         """Notify the VRM that an uplink of a host here has a link again, or none."""
@@ -54,10 +54,10 @@ class HostLinks:
             return
         if not up:
             if uplink.host in context.host_group.powered:  # otherwise once it has booted
-                self._notify(uplink.host, f"has no link at {uplink.nic}", severe=True)
+                self._notify(uplink.host, f"has no link on {uplink.nic}", severe=True)
             return
-        rest = f", and none at {', '.join(without)}" if without else ""
-        self._notify(uplink.host, f"has a link at {uplink.nic} again{rest}", severe=bool(without))
+        rest = f", but still none on {', '.join(without)}" if without else ""
+        self._notify(uplink.host, f"has a link on {uplink.nic} again{rest}", severe=bool(without))
 
     def _without_link(self, host: str) -> list[str]:
         return [

@@ -80,7 +80,7 @@ class Peers:
         try:
             self._network.channel(host)
         except NotFound:
-            raise NotFound(f"there is no host {host!r}") from None
+            raise NotFound(f"host {host!r} not found") from None
 
     def message(self, vm: str) -> pb.Peer | None:
         """Return the location of a VM for other hosts, if it is known.

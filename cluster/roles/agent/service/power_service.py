@@ -68,13 +68,13 @@ class HostPowerService(power_pb2_grpc.PowerServicer):
     def _check_new(self, request: power_pb2.PowerRequest) -> None:
         if request.incarnation < 1:
             raise InvalidInput(
-                f"incarnation: give the new incarnation of host {request.host}, from 1"
+                f"incarnation: specify host {request.host}'s new incarnation, 1 or higher"
             )
         last = self._host_group.last_incarnation(request.host)
         if request.incarnation <= last:
             raise Refused(
-                f"host {request.host} has been incarnation {last} already, "
-                f"so it cannot become {request.incarnation}; give a higher number"
+                f"host {request.host} has already reached incarnation {last}, so it can't use "
+                f"{request.incarnation}; specify a higher number"
             )
 
     def _reply(self, request: power_pb2.PowerRequest) -> power_pb2.PowerReply:

@@ -119,7 +119,7 @@ class MemorySnapshot:
         except NotFound:
             state, boot = VmState.STOPPED, 0
         if not self._context.copies.has(copy) or state is VmState.STOPPED or boot != self._boot:
-            raise Refused("it was stopped or restarted before its memory was stored")
+            raise Refused("it was stopped or restarted before its memory was saved")
         with self._context.host_group.change() as fleet:
             written = fleet.memories.written(copy.host, copy.vm, self._spec)
         pages = self._memory.save(written)

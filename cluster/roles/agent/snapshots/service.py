@@ -62,7 +62,7 @@ class HostSnapshotService(snapshots_pb2_grpc.HostSnapshotsServicer):
 
     def _check_on(self, request: pb.PauseAndTakeRequest) -> None:
         if self._host_group.incarnation(request.host) != request.incarnation:
-            raise Refused(f"host {request.host} is off, or was restarted since the request")
+            raise Refused(f"host {request.host} is off, or has restarted since the request")
 
 
 def _order(request: pb.PauseAndTakeRequest) -> SnapshotOrder:

@@ -124,9 +124,9 @@ class SnapshotTaker:
         host, vm, epoch = order.host, order.vm, order.epoch
         copy = self._context.copies.get(host, vm)
         if copy is None:
-            raise NotFound(f"host {host} has no VM {vm_id(vm)}; locate the VM first")
+            raise NotFound(f"VM {vm_id(vm)} is not on host {host}; locate the VM first")
         if copy.epoch != epoch:
-            raise Refused(f"{copy} has epoch {copy.epoch} on host {host}, and not {epoch}")
+            raise Refused(f"{copy} is at epoch {copy.epoch} on host {host}, not {epoch}")
         return copy
 
     async def try_arrays(self, copies: Sequence[VmCopy], pause_s: float = PAUSE_S) -> str:
@@ -139,7 +139,7 @@ class SnapshotTaker:
             try:
                 await self._arrays[array].ListSnapshots(request, timeout=max(TRIAL_S, pause_s))
             except grpc.aio.AioRpcError:
-                return f"storage {array} does not answer"
+                return f"storage {array} is not responding"
         return too_long(pause_s) if clock.now() - began_s > pause_s * len(vm_of) else ""
 
     async def flush(self, copy: VmCopy) -> None:
@@ -184,7 +184,7 @@ class SnapshotTaker:
             return (
                 too_long(pause_s)
                 if late
-                else f"storage {array} did not take it ({reason_of(failure)})"
+                else f"storage {array} failed to take the snapshot ({reason_of(failure)})"
             )
         return ""
 
@@ -193,7 +193,7 @@ class SnapshotTaker:
         context = self._context
         context.renewals.freeze_expired(context.clock.now())
         if context.copies.has(copy):
-            context.copies.unfreeze([copy], FreezeCause.HAND_OVER, "the snapshot is over")
+            context.copies.unfreeze([copy], FreezeCause.HAND_OVER, "the snapshot has finished")
             with context.host_group.change() as fleet:
                 fleet.snapshots.end(copy.host, copy.vm)
             context.renewals.recheck()

@@ -35,10 +35,10 @@ class VmTraffic:
         keep = self.context.background.keep_running
         keep("locating VMs", self.context.peers.keep_locating)
         keep("announcing VMs", self.states.keep_announcing)
-        keep("reporting results of requests", self.reports.keep_reporting)
+        keep("reporting request results", self.reports.keep_reporting)
         for every_s in self.context.surroundings.traffic_index.intervals_s:
             interval = SendingInterval(self.senders, self.context, self.results, every_s)
-            keep("sending requests of VMs", interval.keep_sending)
+            keep("sending VM requests", interval.keep_sending)
 
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
         now_s = calendar_s(self.context.clock)

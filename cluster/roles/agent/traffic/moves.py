@@ -62,7 +62,7 @@ class TrafficStates:
             results = results_from_message(found.results, len(self._context.requests))
             self._context.peers.note(found.peers)
         except (DecodeError, FusionError) as problem:
-            log.warning("results of requests did not arrive", vm=vm, reason=str(problem))
+            log.warning("request results didn't arrive", vm=vm, reason=str(problem))
         else:
             self._results.restore(results, epoch, calendar_s(self._context.clock))
         self._departed.discard(vm)

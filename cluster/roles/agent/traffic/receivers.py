@@ -123,7 +123,7 @@ class RequestReceivers:
         except ValueError:
             pairs, epochs = [], [0]
         if len(pairs) != len(epochs) or max(pairs, default=-1) >= len(self._context.requests):
-            raise InvalidInput("pair, epoch: these are no columns of requests of this datacenter")
+            raise InvalidInput("pair, epoch: not valid request columns for this datacenter")
         outcome = np.zeros(len(pairs), np.int8)
         rows, requests, copies = list[int](), list[RequestSpec](), list[VmCopy]()
         ports: list[tuple[Port, Port]] = []

@@ -172,7 +172,7 @@ class RequestSenders:
             elif part.gate is not None:
                 checkpoint = part.gate.next_checkpoint
                 work = self._call_after_checkpoint(checkpoint, round_, part_index, sender_delay_s)
-                self._context.background.start("sending requests of a protected VM", work)
+                self._context.background.start("sending requests from a protected VM", work)
             elif part.process == self._context.party:
                 self._call_here(round_, part_index, sender_delay_s)
             else:
@@ -297,7 +297,7 @@ class RequestSenders:
             is_repeated = is_unanswered & (time_left_s > round_.pause_s)
             if some(is_repeated):
                 work = self._repeat(batch.some(is_repeated), round_.sent_s, round_.pause_s)
-                self._context.background.start("repeating requests", work)
+                self._context.background.start("retrying requests", work)
                 batch = batch.some(~is_repeated)
                 latency_s = latency_s[~is_repeated]
             given_up = places(np.isinf(latency_s)).tolist()

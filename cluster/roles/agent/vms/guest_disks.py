@@ -33,7 +33,7 @@ class GuestDisks:
         async def work() -> None:
             done(await self._write(host, vm))
 
-        self._context.run(self._core.background.start, "a sync of a program", work(), host=host)
+        self._context.run(self._core.background.start, "a program's sync", work(), host=host)
 
     async def _write(self, host: str, vm: int) -> float | None:
         clock, limit_s = self._core.clock, self._core.surroundings.renewal_s

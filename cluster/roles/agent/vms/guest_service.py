@@ -79,7 +79,7 @@ class GuestService(service_pb2_grpc.GuestServicer):
             if request.volume and (member := self._member(vm, request.volume)):
                 return await self._append_to_cluster(vm, member, request)
             if vm in self._copies.waiting.vms and self._needs_waiting_volume(vm, request):
-                raise GuestSilent(f"VM {request.vm} waits for a volume")
+                raise GuestSilent(f"VM {request.vm} is waiting for a volume")
             memory = await ledgers.requests.read(vm, request.volume)
             entry = LedgerEntry(
                 request.client, request.number, request.size_bytes, request.overwrites
@@ -118,7 +118,7 @@ class GuestService(service_pb2_grpc.GuestServicer):
     ) -> pb.AppendReply:
         """Answer once the entry is on the shared volume, whatever durability it asks for."""
         if request.overwrites:
-            raise InvalidInput("a guest cluster appends entries, and does not overwrite any")
+            raise InvalidInput("a guest cluster can only append entries, not overwrite them")
         began_s = self._clock.now()
         await member.append(LedgerEntry(request.client, request.number, request.size_bytes))
         delay_s = self._slow_guests.delay_s(vm, self._clock.now() - began_s)

@@ -86,7 +86,7 @@ class HostVolumes(HostVolumesServicer):
         """Drop the limits and weights of all volumes on ``host``, without a word to the VRM."""
         for copy in self._limited(host):
             self._plugger.apply(copy, tuple(replace(each, qos=NO_QOS) for each in copy.volumes))
-        log.warning("limits of volumes are lost", host=host)
+        log.warning("volume limits were lost", host=host)
 
     def has_limits(self, host: str) -> bool:
         return bool(self._limited(host))

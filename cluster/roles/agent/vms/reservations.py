@@ -45,16 +45,16 @@ class HostReservations(HostReservationsServicer):
             state = await self._send(self._running(request), request)
             if state is not None:
                 return pb.SendReservationCommandResponse(reservation=state)
-        raise Refused("writes of the guest have overtaken the command; repeat the request")
+        raise Refused("the guest's writes overtook the command; try again")
 
     def _running(self, request: pb.SendReservationCommandRequest) -> VmCopy:
         host, vm = request.command.host, request.vm_number
         copy = self.copies.get(host, vm)
         if copy is None:
-            raise NotFound(f"host {host} has no VM {vm_id(vm)}; repeat the request")
+            raise NotFound(f"VM {vm_id(vm)} is not on host {host}; try again")
         runs = self.host_group.state(host, vm) in ANSWERING and copy.causes is NOT_FROZEN
         if not runs or not copy.leased(self.clock.now()):
-            raise Refused(f"the guest of {copy} does not run now; repeat the request")
+            raise Refused(f"the guest in {copy} is not running; try again")
         return copy
 
     async def _send(
@@ -63,7 +63,7 @@ class HostReservations(HostReservationsServicer):
         """Return the answer of the array; ``None`` if it has ignored the command as late."""
         volume, epoch = dict(indexed(copy.volumes)).get(request.index), copy.epoch
         if volume is None or not volume.shared:
-            raise Refused(f"{copy} has no shared volume {request.index} now")
+            raise Refused(f"{copy} currently has no shared volume {request.index}")
         command = pb.ReserveRequest(
             vm_number=copy.vm,
             index=request.index,
@@ -84,8 +84,8 @@ class HostReservations(HostReservationsServicer):
                 raise Refused(f"reservation conflict: {reason_of(failure)}") from None
             if code in NO_ANSWER:
                 raise Refused(
-                    f"storage {volume.array} did not answer {copy}, and may or may not have "
-                    "carried out the command; 'fusion volume reservation' shows the result"
+                    f"storage {volume.array} didn't respond to {copy}, and may or may not have "
+                    "run the command; 'fusion volume reservation' shows the result"
                 ) from None
             why = f"storage {volume.array} refused a reservation command: {reason_of(failure)}"
             void = code is grpc.StatusCode.FAILED_PRECONDITION and copy.epoch == epoch

@@ -101,7 +101,7 @@ class DomainStarter:
                 for one in start.wanted:
                     copy = self._copies.get(start.command.host, one.vm)
                     if copy is not None and copy.epoch < one.epoch:
-                        self._copies.discard([copy], "the VM is to start anew")
+                        self._copies.discard([copy], "the VM is being started again")
         hosts = [HostVms(one.command.host, one.command.incarnation, one.wanted) for one in starts]
         opened = await self._opener.open_together(hosts)
         if not self._opener.needed:
@@ -158,7 +158,7 @@ class DomainStarter:
         copy = VmCopy(host, one.vm, one.spec.name, one.epoch, one.spec.volumes, until_s=until_s)
         if not copy.leased(now_s := self._clock.now()):
             arrays = " and ".join(copy.ended(now_s))
-            raise Refused(f"{copy} cannot start: its lease on {arrays} ended before it did")
+            raise Refused(f"{copy} can't start: its lease on {arrays} expired first")
         fleet.start(host, one.vm, one.spec, seed)
         self._copies.add(copy)
 

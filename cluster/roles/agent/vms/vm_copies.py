@@ -119,7 +119,7 @@ class VmCopies:
                 else:
                     fleet.suspend(copy.host, copy.vm, reason)
                     self._notices.add_about_vm(
-                        "vm.held", copy, f"is frozen, because {reason}", severe=True
+                        "vm.held", copy, f"is frozen because {reason}", severe=True
                     )
                 if not copy.causes:
                     self._frozen.append(copy)
@@ -168,7 +168,7 @@ class VmCopies:
                     fleet.restore(copy.host, copy.vm)
                     if cause is not FreezeCause.HAND_OVER:
                         self._notices.add_about_vm(
-                            "vm.resumed", copy, f"runs again, because {why}", severe=False
+                            "vm.resumed", copy, f"is running again because {why}", severe=False
                         )
                         self.resumed(copy)
                 elif copy.causes == FreezeCause.HAND_OVER:
@@ -178,7 +178,7 @@ class VmCopies:
 
     def _end_alarm(self, copy: VmCopy, why: str) -> None:
         """Report that a freeze ends during a hand-over, since no later notice would report it."""
-        what = f"is no longer frozen, because {why}"
+        what = f"is no longer frozen because {why}"
         self._notices.add_about_vm("vm.resumed", copy, what, severe=False)
 
     def discard(self, copies: Iterable[VmCopy], why: str) -> None:
@@ -192,7 +192,7 @@ class VmCopies:
                 self._drop(fleet, copy)
                 if copy in active:
                     self.failed(copy, DownCause.HALTED)
-                    what = f"was discarded as a stale copy, because {why}"
+                    what = f"was discarded as a stale copy because {why}"
                     self._notices.add_about_vm("vm.discarded", copy, what, severe=True)
 
     def set_volumes(

@@ -136,7 +136,7 @@ class VolumeOpener:
                     on.setdefault(array, []).append(one)
                 else:
                     refused[one.vm] = (
-                        f"its volume is on storage {array}, which this host does not have"
+                        f"its volume is on storage {array}, which this host is not connected to"
                     )
         return on
 
@@ -155,7 +155,7 @@ class VolumeOpener:
         try:
             reply, answered = await self._call(array, requests)
         except grpc.aio.AioRpcError as failure:
-            reason = f"storage {array} did not open its volumes: {reason_of(failure)}"
+            reason = f"storage {array} failed to open its volumes: {reason_of(failure)}"
             refusals = [{each.vm: reason for each in one.wanted} for one in hosts]
             return [_OpenAnswer({}, refused, answered=False) for refused in refusals]
         barred, until_s = frozenset(reply.barred), sent_s + reply.lease_s
@@ -190,8 +190,8 @@ def _answer(
     array: str, wanted: Sequence[WantedVm], barred: Collection[int], until_s: float
 ) -> _OpenAnswer:
     refused = {
-        one.vm: f"storage {array} does not let it in at epoch {one.epoch}:"
-        f" it has a later one, or no volume there"
+        one.vm: f"storage {array} refused it at epoch {one.epoch}: the VM has a later epoch "
+        "there, or no volume"
         for one in wanted
         if one.vm in barred
     }

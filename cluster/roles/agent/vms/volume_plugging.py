@@ -68,7 +68,7 @@ class VolumePlugger:
         """
         volumes = tuple(map(volume_from_message, request.volumes))
         if not volumes:
-            raise InvalidInput("volumes: a VM keeps its first one")
+            raise InvalidInput("volumes: a VM's first volume can't be removed")
         copy = self._find(request)
         revision = self._revisions[copy.vm] = self._revisions[copy.vm] + 1
         until_s = await self._open(request, copy, volumes)
@@ -77,9 +77,9 @@ class VolumePlugger:
         # The session may have ended meanwhile: then the VRM has given up this request.
         self._membership.accept_session(command.host, command.incarnation, command.session)
         if self._find(request) is not copy:
-            raise Refused(f"{copy} was started again meanwhile")
+            raise Refused(f"{copy} was restarted in the meantime")
         if revision != self._revisions[copy.vm]:
-            raise Refused(f"a later request about the volumes of {copy} has arrived")
+            raise Refused(f"a newer request for the volumes of {copy} has arrived")
         self.apply(copy, volumes, until_s)
         log.info("volumes set", vm=str(copy), host=copy.host, volumes=len(volumes))
         return self._host_group.guest(copy.host, copy.vm)[0]
@@ -103,12 +103,14 @@ class VolumePlugger:
         host = request.command.host
         copy = self._copies.get(host, parse_vm_number(request.vm))
         if copy is None:
-            raise NotFound(f"host {host} has no VM {request.vm}; locate the VM first")
+            raise NotFound(f"VM {request.vm} is not on host {host}; locate the VM first")
         if copy.epoch != request.epoch:
-            raise Refused(f"{copy} has epoch {copy.epoch} on host {host}, and not {request.epoch}")
+            raise Refused(f"{copy} is at epoch {copy.epoch} on host {host}, not {request.epoch}")
         state = self._host_group.state(host, copy.vm)
         if state not in _CHANGEABLE or copy.causes not in (NOT_FROZEN, FreezeCause.SPACE):
-            raise Refused(f"{copy} is {state}; its volumes change while it runs or is stopped")
+            raise Refused(
+                f"{copy} is {state}; its volumes can only be changed while it is running or stopped"
+            )
         return copy
 
     async def _open(
@@ -125,7 +127,7 @@ class VolumePlugger:
             copy.host, command.incarnation, [WantedVm(copy.vm, copy.epoch, spec)]
         )
         if copy.vm in opened.refused:
-            raise Refused(f"{copy} keeps its volumes: {opened.refused[copy.vm]}")
+            raise Refused(f"the volumes of {copy} were not changed: {opened.refused[copy.vm]}")
         return opened.until_s[copy.vm]
 
     async def _close(self, copy: VmCopy, volumes: Sequence[VolumeSpec]) -> None:
@@ -136,4 +138,4 @@ class VolumePlugger:
             if kept.get(index) == volume.attachment:
                 continue
             if not await self._ledgers.writer.close(copy.host, copy.vm, index, until_s):
-                raise Refused(f"{copy} has entries that are not on its volume {index} yet")
+                raise Refused(f"{copy} has entries that haven't been written to volume {index} yet")

@@ -113,6 +113,6 @@ class VolumeCopier:
                     raise Refused(caused_by(f"storage {array} refused: {why}", why)) from None
                 if clock.now() >= until_s:
                     raise Refused(
-                        f"storage {array} does not answer host {self._copy.host}"
+                        f"storage {array} is not responding to host {self._copy.host}"
                     ) from None
             await clock.sleep(RETRY_GAP * surroundings.renewal_s)

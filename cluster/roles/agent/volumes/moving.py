@@ -73,7 +73,7 @@ class VolumeMove:
     def cancel(self) -> None:
         """Leave the volume where it is. Raises ``Refused`` if the array decides already."""
         if self.progress.deciding:
-            raise Refused(f"the volume of {self._copy} can no longer be kept from moving")
+            raise Refused(f"it is too late to stop the volume move for {self._copy}")
         self._interruption.interrupt(Refused("it was cancelled"))
 
     async def run(self) -> None:
@@ -104,14 +104,14 @@ class VolumeMove:
             await self._continue_at(reply.epoch, self._copy.volumes)
             self.progress.fail(reply.epoch, f"storage {self._home} did not decide in time")
         else:
-            why = f"storage {self._home} has epoch {reply.epoch} of it"
+            why = f"storage {self._home} has it at epoch {reply.epoch}"
             self._context.copies.discard([self._copy], why)
             self.progress.fail(reply.epoch, why)
 
     def _reason(self, error: Exception) -> str:
         if isinstance(error, FusionError):
             return str(error)
-        what = f"move of a volume of {self._copy}"
+        what = f"volume move for {self._copy}"
         report = self._context.background.report_failure
         return str(report(what, error, host=self.host, vm=self._copy.vm))
 
@@ -151,7 +151,7 @@ class VolumeMove:
             if await self._copier.copy_changes():
                 slow = clock.now() - began_s > self._request.pause_s
                 return self._too_slow() if slow else ""
-        return f"{copy} writes faster than its volume is copied"
+        return f"{copy} is writing faster than its volume can be copied"
 
     async def _copy_rest(self) -> str:
         """Pause the guest and copy the rest; return why that did not succeed, if so."""
@@ -182,7 +182,10 @@ class VolumeMove:
         await self._context.ledgers.writer.wait_for_writes(self.host, self._copy.vm)
 
     def _too_slow(self) -> str:
-        return f"the last blocks do not fit into a pause of {1000 * self._request.pause_s:g} ms"
+        return (
+            f"the remaining blocks can't be copied within a {1000 * self._request.pause_s:g} ms "
+            "pause"
+        )
 
     # The decision
 
@@ -263,7 +266,7 @@ class VolumeMove:
         """Return the state of the VM. Raises ``Refused`` if it has stopped, or is gone."""
         copy = self._copy
         if copy not in self._context.copies.active():
-            raise Refused(f"{copy} no longer runs on host {self.host}")
+            raise Refused(f"{copy} is no longer running on host {self.host}")
         return self._context.host_group.guest(self.host, copy.vm)[0]
 
     async def _open(self, epoch: int, volumes: tuple[VolumeSpec, ...]) -> OpenedVolumes:

@@ -32,16 +32,18 @@ class HostMoves(HostMovesServicer):
         host = request.command.host
         rising = 0 < request.epoch < request.epoch_moved < request.epoch_back
         if not (request.order and rising and request.pause_s > 0):
-            raise InvalidInput(f"VM {request.vm}: a move needs a name, a pause, and rising epochs")
+            raise InvalidInput(
+                f"VM {request.vm}: a move needs a name, a pause and increasing epochs"
+            )
         copy = self._context.copies.get(host, parse_vm_number(request.vm))
         if copy is None:
-            raise NotFound(f"host {host} has no VM {request.vm}; locate the VM first")
+            raise NotFound(f"VM {request.vm} is not on host {host}; locate the VM first")
         if copy.epoch != request.epoch:
-            raise Refused(f"{copy} has epoch {copy.epoch} on host {host}, and not {request.epoch}")
+            raise Refused(f"{copy} is at epoch {copy.epoch} on host {host}, not {request.epoch}")
         volume = dict(indexed(copy.volumes)).get(request.index)
         if volume is None or volume.array == request.volume.array:
             raise Refused(f"{copy} has no volume {request.index} on another array")
         if request.volume.array not in self._context.surroundings.arrays:
-            raise Refused(f"host {host} has no storage {request.volume.array}")
+            raise Refused(f"host {host} is not connected to storage {request.volume.array}")
         self._orders.begin(VolumeMove(request, copy, context=self._context, arrays=self._arrays))
         return pb.MoveRunningVolumeReply()

@@ -100,7 +100,7 @@ class PoolKeeper:
             return
         due_in_s = self._due_s - calendar_s(self._clock)
         if Condition.STALLED in self.unserved.values():
-            conditions.expect("a pool stalls", due_in_s)
+            conditions.expect("a pool is stalling", due_in_s)
         else:
             conditions.schedule(due_in_s)
 

@@ -115,13 +115,13 @@ class PoolService(ArrayPoolsServicer):
             )
         )
         if blocked:
-            also = f", since it lacks {some_of(others)} too" if others else ""
+            also = f", because it is also missing {some_of(others)}" if others else ""
             first = "wait until the pool is healthy, or " if others else ""
             raise Refused(
                 blocked_by(
                     ObstacleKind.POOL,
-                    f"without host {host}, pool {name} would block running VMs ({some_of(blocked)})"
-                    f"{also}; {first}stop these VMs",
+                    f"without host {host}, pool {name} would block running VMs "
+                    f"({some_of(blocked)}){also}; {first}stop those VMs",
                 )
             )
 
@@ -132,8 +132,8 @@ def _try_rebuild(name: str, trial: Pool, host: str) -> None:
         raise Refused(
             blocked_by(
                 ObstacleKind.POOL,
-                f"without {some_of(trial.absent_monitors)}, the monitors of pool {name} have no "
-                f"quorum that could remove host {host}; keep the host",
+                f"without {some_of(trial.absent_monitors)}, pool {name}'s monitors don't have the "
+                f"quorum needed to remove host {host}; keep the host",
             )
         )
     trial.rebuild_now(host)
@@ -141,6 +141,6 @@ def _try_rebuild(name: str, trial: Pool, host: str) -> None:
     if host in trial.missing:
         rebuild = trial.rebuild_of(host)
         why = rebuild_clause(trial, rebuild)
-        text = f"host {host} has data of pool {name}, and {why}; keep the host"
+        text = f"host {host} holds data for pool {name}, and {why}; keep the host"
         kind = ObstacleKind.ROOM if rebuild.step is RebuildStep.NO_SPACE else ObstacleKind.POOL
         raise Refused(blocked_by(kind, text))

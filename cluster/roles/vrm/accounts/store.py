@@ -37,7 +37,7 @@ class AccountStore:
 
     def delete_user(self, name: str) -> pb.User:
         if name not in self.users:
-            raise NotFound(f"there is no user {name}")
+            raise NotFound(f"user {name} not found")
         self._store.write("DELETE FROM users WHERE name = ?", (name,))
         return self.users.pop(name)
 
@@ -51,10 +51,10 @@ class AccountStore:
     def delete_role(self, name: str) -> pb.Role:
         """Delete a role that no user has."""
         if name not in self.roles:
-            raise NotFound(f"there is no role {name}")
+            raise NotFound(f"role {name} not found")
         holder = next((user.name for user in self.users.values() if name in user.roles), None)
         if holder is not None:
-            raise Refused(f"role {name} cannot be deleted: user {holder} has it")
+            raise Refused(f"role {name} can't be deleted: it is assigned to user {holder}")
         self._store.write("DELETE FROM roles WHERE name = ?", (name,))
         return self.roles.pop(name)
 
@@ -70,8 +70,8 @@ def _check(
     name: str, kind: str, known: dict[str, pb.User] | dict[str, pb.Role], *, added: bool
 ) -> None:
     if added and name in known:
-        raise Refused(f"there is already a {kind} {name}")
+        raise Refused(f"{kind} {name} already exists")
     if added and len(known) >= MOST_ACCOUNTS:
         raise Refused(f"there are already {MOST_ACCOUNTS} {kind}s; delete some first")
     if not added and name not in known:
-        raise NotFound(f"there is no {kind} {name}")
+        raise NotFound(f"{kind} {name} not found")

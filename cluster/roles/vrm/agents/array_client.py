@@ -121,7 +121,7 @@ class ArrayClient(ArrayCalls[storage_pb2_grpc.StorageArrayStub]):
         limit_s: float = 0.0,
     ) -> Reply:
         if array not in self.specs:
-            raise ArrayUnavailable(f"there is no storage {array} in this datacenter")
+            raise ArrayUnavailable(f"storage {array} not found in this datacenter")
         return await super()._call(array, method, request, limit_s)
 
 

@@ -84,14 +84,17 @@ class ArrayPairWatch:
         events = self._core.events
         with self._core.store.transaction():
             if self._has_risen(f"takeovers of {array}", last.total - last.total_planned):
-                text = f"a node of array {array} stopped responding; it continues on {last.target}"
+                text = (
+                    f"array {array} failed over to {last.target} because its other node stopped "
+                    "responding"
+                )
                 events.emit(Severity.WARNING, "array.takeover", text, about=array)
                 from_s = last.at_s - _TAKEOVER * self._core.interval_s
                 self._core.waits.add(
                     Wait("", Cause.ARRAY_TAKEOVER, array, from_s, last.at_s, last.at_s)
                 )
             if self._has_risen(f"switchovers of {array}", last.total_planned):
-                text = f"array {array} was switched over, and continues on {last.target}"
+                text = f"array {array} switched over to {last.target}"
                 events.emit(Severity.INFO, "array.switchover", text, about=array)
 
     def _has_risen(self, key: str, count: int) -> bool:

@@ -80,7 +80,7 @@ class HostNotices:
         host_s = notice.host_time_s
         if not notice.HasField("host_time_s") or abs(host_s - self.core.clock.now()) <= SAME_TIME_S:
             return notice.message
-        return f"{notice.message} (at {host_s:.3f} s of its clock)"
+        return f"{notice.message} (at {host_s:.3f} s on the host's clock)"
 
     def _update_held(self, hosts: Sequence[Host | None], rows: registry_pb2.VmRows) -> None:
         cause_of = dict(zip(rows.held_vm, rows.held_cause, strict=False))

@@ -112,10 +112,10 @@ class Registry(registry_pb2_grpc.RegistryServicer):
         if host.state is HostState.INITIALISING and first:
             self._admit(host)
         if first:
-            message = f"host {host.name} has started, and is registered"
+            message = f"host {host.name} started and registered"
             self.core.events.emit_about(host, Severity.INFO, "host.registered", message)
         elif state in _LOST:
-            message = f"host {host.name} was {state} and reports again"
+            message = f"host {host.name} was {state} and is reporting again"
             self.core.events.emit_about(host, Severity.INFO, "host.reconnected", message)
 
     @unary

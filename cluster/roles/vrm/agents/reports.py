@@ -267,7 +267,7 @@ class Reports:
         is_unexpected = lasting and vm.operation is None and not vm.spec.belongs_to_host
         if is_unexpected and state is VmState.STOPPED:
             doubted = vm.state is VmState.UNKNOWN
-            why = "it ended while it was unknown" if doubted else "it stopped without a request"
+            why = "it stopped while its state was unknown" if doubted else "it stopped unexpectedly"
             message = f"VM {vm.title} is no longer on {host.name}: {why}"
             self.core.events.emit_about(vm, Severity.WARNING, "vm.halted", message, host=host)
         last_seen_s = self._earlier_report_s(host)
@@ -294,7 +294,7 @@ class Reports:
     def _report_second_copy(self, vm: Vm, owner: Host, host: Host) -> None:
         if (host.row, vm.number) not in self._strays:
             self._strays.add((host.row, vm.number))
-            message = f"VM {vm.title} belongs on {owner.name}, but {host.name} has it too"
+            message = f"VM {vm.title} belongs on {owner.name}, but is also on {host.name}"
             self.core.events.emit_about(vm, Severity.ERROR, "vm.elsewhere", message, host=host)
 
     def _report_strays(self, number: Ints, on: Ints, state: Ints, strays: Bools) -> None:
@@ -304,7 +304,7 @@ class Reports:
                 continue
             self._strays.add(stray)
             host = self.core.inventory.hosts[stray[0]]
-            message = f"host {host.name} holds VM number {stray[1]}, which is not in the inventory"
+            message = f"host {host.name} has VM number {stray[1]}, which is not in the inventory"
             self.core.events.emit_about(host, Severity.ERROR, "vm.stray", message)
 
 
@@ -316,7 +316,7 @@ def check_report(report: registry_pb2.ReportRequest) -> None:
         and len(report.session) == hosts
         and _has_host_figures(report, hosts)
     ):
-        raise InvalidInput("report: the columns of hosts are not of one length")
+        raise InvalidInput("report: the host columns differ in length")
     check_numbers("memory_used_bytes", report.memory_used_bytes)
     check_columns(hosts, report.vms)
 
@@ -331,12 +331,12 @@ def check_columns(hosts: int, rows: registry_pb2.VmRows) -> None:
         and len(rows.running_for_s) in (0, vms)
         and _has_vm_figures(rows, vms)
     ):
-        raise InvalidInput("vms: the columns are not of one length")
+        raise InvalidInput("vms: the columns differ in length")
     check_numbers("vms.epoch", rows.epoch)
     if vms and (state := max(rows.state)) >= len(_ON_HOST):
-        raise InvalidInput(f"vms.state: there is no state {state}")
+        raise InvalidInput(f"vms.state: unknown state {state}")
     if vms and (most := max(host_row)) >= hosts:
-        raise InvalidInput(f"vms.host_row: there is no row {most} of {hosts} hosts")
+        raise InvalidInput(f"vms.host_row: row {most} is out of range for {hosts} hosts")
 
 
 def _has_host_figures(report: registry_pb2.ReportRequest, hosts: int) -> bool:

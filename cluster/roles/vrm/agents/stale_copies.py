@@ -67,7 +67,7 @@ class StaleCopies:
     def _add_event(self, host: Host, vm: Vm, *, held: bool) -> None:
         """Record that ``host`` has a stale copy; one that it has frozen itself does no harm."""
         severity = Severity.INFO if held else Severity.WARNING
-        message = f"host {host.name} has a stale copy of VM {vm.title} and has to discard it"
+        message = f"host {host.name} has a stale copy of VM {vm.title} and must discard it"
         self.core.events.emit_about(vm, severity, "vm.void", message, host=host)
 
     def discard(self, host: Host) -> None:

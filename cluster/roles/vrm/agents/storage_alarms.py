@@ -64,8 +64,8 @@ class StorageAlarms:
                 for array, since_s in self._overloaded_s.items()
                 if since_s <= now_s - PATIENCE_S or array in self._load.raised
             ),
-            "guests demand more IOPS than storage {} serves",
-            "storage {} serves all IOPS that guests demand",
+            "guests are demanding more IOPS than storage {} can deliver",
+            "storage {} is keeping up with the guests' IOPS again",
         )
         self._space.update(
             frozenset().union(*self._nearly_full.values()),

@@ -37,8 +37,8 @@ class WitnessWatch:
             found = await asyncio.gather(*map(self._lacks_witness, self._pairs))
             self._alarm.update(
                 (pair for pair, lacks in zip(self._pairs, found, strict=True) if lacks),
-                "the witness does not answer {}, which cannot survive the loss of a node",
-                "the witness answers {} again",
+                "{} can't reach the witness, so it wouldn't survive the loss of a node",
+                "{} can reach the witness again",
             )
 
     async def _lacks_witness(self, pair: str) -> bool:

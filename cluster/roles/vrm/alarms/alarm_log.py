@@ -176,7 +176,7 @@ class AlarmLog:
         records = self.find(serials)
         for record in records:
             if record.cleared_s is not None:
-                raise Refused(f"alarm {record.serial} ({record.name}) is cleared already")
+                raise Refused(f"alarm {record.serial} ({record.name}) is already cleared")
         return records
 
     # Reading
@@ -225,7 +225,7 @@ class AlarmLog:
         known = serial <= self.revision  # larger numbers may not fit into the database
         found = [*self._table.read("WHERE serial = ?", (serial,))] if known else []
         if not found:
-            raise NotFound(f"there is no alarm {serial}; 'fusion alarm list --all' shows all")
+            raise NotFound(f"alarm {serial} not found; 'fusion alarm list --all' shows all alarms")
         return found[0]
 
     def _clear(self, record: AlarmRecord, now_s: float, by: str) -> None:

@@ -16,7 +16,7 @@ def publish(core: Core, log: AlarmLog) -> None:
         return {_labels_of(record): record.raised_s for record in log.all_active()}
 
     core.published.gauge("fusion_vrm_alarms", "Active alarms by level", log.totals, "level")
-    text = "Start of each active alarm (emulated seconds since the launch)"
+    text = "Start time of each active alarm (emulated seconds since launch)"
     core.published.gauge("fusion_vrm_alarm_raised_seconds", text, raised_s, *_LABELS)
 
 

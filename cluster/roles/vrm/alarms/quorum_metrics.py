@@ -18,7 +18,7 @@ def publish(core: Core, log: AlarmLog) -> None:
         return {(each.cluster, each.host): 1 for each in log.active("host.no-quorum").values()}
 
     core.events.follow_kind("host.watchdog-reset", note_reset)
-    text = "1 for a host that has lost the quorum of its cluster, until it is back"
+    text = "1 for a host that has lost cluster quorum, until it rejoins"
     core.published.gauge("fusion_vrm_host_no_quorum", text, without_quorum, "cluster", "host")
-    text = "Last reset of a host by its watchdog (emulated seconds since the launch)"
+    text = "Time of a host's last watchdog reset (emulated seconds since launch)"
     core.published.gauge("fusion_vrm_host_reset_seconds", text, lambda: resets_s, "cluster", "host")

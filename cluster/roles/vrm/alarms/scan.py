@@ -77,8 +77,8 @@ class ThresholdScan:
             about = self.log.active(name)[key]
             severity = Severity.INFO
             message = (
-                f"{_title(name, about)} uses {percent:.0f} % of its {_resource(name)}, which is "
-                "within the limits"
+                f"{_title(name, about)} is using {percent:.0f} % of its {_resource(name)}, which "
+                "is within the thresholds"
             )
             self.log.clear(name, key)
         else:
@@ -86,8 +86,8 @@ class ThresholdScan:
             severity = Severity.WARNING
             limit = dict(threshold.limits())[Level(level)]
             message = (
-                f"{_title(name, about)} uses {percent:.0f} % of its {_resource(name)}; the limit "
-                f"of level {Level(level).name.lower()} is {limit:g} %"
+                f"{_title(name, about)} is using {percent:.0f} % of its {_resource(name)}; the "
+                f"{Level(level).name.lower()} threshold is {limit:g} %"
             )
             self.log.raise_alarm(ALARMS[name], about, message, level=Level(level))
         self.core.events.emit(

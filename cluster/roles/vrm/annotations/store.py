@@ -40,7 +40,7 @@ class AnnotationStore:
         """Replace the labels of an object. Raises ``FusionError`` with nothing changed."""
         name, labels = annotation.object, [(one.name, one.value) for one in annotation.labels]
         if not 0 < len(name) <= LONGEST_LABEL:
-            raise InvalidInput(f"object: needs 1 to {LONGEST_LABEL} characters")
+            raise InvalidInput(f"object: must be 1 to {LONGEST_LABEL} characters long")
         for violation in label_violations(labels):
             raise InvalidInput(str(violation))
         if not labels:

@@ -48,8 +48,8 @@ class HostMemoryClient:
 
 def _check_on(host: Host) -> None:
     if not host.incarnation or host.state is HostState.POWERED_OFF:
-        raise Refused(f"host {host.name} is {host.state}, and has no VMs; power it on first")
+        raise Refused(f"host {host.name} is {host.state} and has no VMs; power it on first")
 
 
 def _silent(host: Host) -> Refused:
-    return Refused(f"host {host.name} does not answer; try again later")
+    return Refused(f"host {host.name} is not responding; try again later")

@@ -353,7 +353,9 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     @unary
     async def ReconfigureVm(self, request: vrm_pb2.ReconfigureVmOrder) -> vrm_pb2.Task:
         if not request.mask.paths and not request.HasField("definition"):
-            raise InvalidInput("mask: empty; name the fields to change, for example cpu.limit_mhz")
+            raise InvalidInput(
+                "mask: empty; specify the fields to change, for example cpu.limit_mhz"
+            )
         field_mask.check_paths(request.mask.paths)
         return self._reconfigure(request)
 
@@ -549,7 +551,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         for name in request.names:
             if name not in self._arrays.array_of:
                 known = ", ".join(self._arrays.array_of) or "none"
-                raise NotFound(f"there is no datastore {name!r}; there are: {known}")
+                raise NotFound(f"datastore {name!r} not found; available: {known}")
         wanted = request.names or list(self._arrays.array_of)
         arrays = list(dict.fromkeys(self._arrays.array_of[name] for name in wanted))
         by_array = await asyncio.gather(*(self._datastores_of(array) for array in arrays))
@@ -615,7 +617,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     ) -> vrm_pb2.Task:
         """Call ``start`` with the VM of an order, unless that order has its task already."""
         if request.host:
-            raise InvalidInput("host: only an order to start a VM has one; leave it out")
+            raise InvalidInput("host: only valid when starting a VM; remove it")
         return self._task_once(
             request.request_id, kind, request.vm, lambda: start(self._inventory.vm(request.vm))
         )

@@ -63,9 +63,9 @@ def build_registry(
         lost=restarted,
         ready=core.hooks.host_ready,
     )
-    text = "Reports received from agents' processes"
+    text = "Reports received from agent processes"
     published.counter("fusion_vrm_reports", text, lambda: registry.reports_total)
-    text = "Longest delay of a heartbeat since the VRM started (emulated seconds)"
+    text = "Longest heartbeat delay since the VRM started (emulated seconds)"
     published.gauge("fusion_vrm_heartbeat_lateness_max_seconds", text, lambda: lateness.max_s)
     published.metrics(lateness.read, heartbeat_lateness)
     return registry

@@ -60,8 +60,8 @@ class AdmissionControl:
             return
         if not self.resync.over and keeps_room(cluster):
             raise Refused(
-                f"VM {vm.title} cannot have more yet: the VRM has just restarted, and how much "
-                "room there is will be known once all hosts have reported; try again then"
+                f"VM {vm.title} can't get more resources yet: the VRM has just restarted and "
+                "doesn't know the free capacity; try again once all hosts have reported"
             )
         self.check(spec, but=[vm])
 
@@ -123,7 +123,7 @@ class AdmissionControl:
             raise Refused(
                 blocked_by(
                     ObstacleKind.SETTING,
-                    f"cluster {cluster.name} keeps {host.name} free for failures",
+                    f"cluster {cluster.name} reserves {host.name} for failovers",
                 )
             )
         others = [each for each in self._members(cluster) if each.name != host.name]
@@ -220,4 +220,6 @@ def _needs_more(vm: Vm, spec: VmSpec, admission: Admission) -> bool:
 
 
 def _sentence(cluster: ClusterSpec, reason: str) -> str:
-    return LackOfRoom(f"cluster {cluster.name} would not keep enough failover capacity: {reason}")
+    return LackOfRoom(
+        f"cluster {cluster.name} would not have enough failover capacity left: {reason}"
+    )

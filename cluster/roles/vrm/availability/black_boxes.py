@@ -46,7 +46,7 @@ class LostBlackBoxes(BlackBoxesServicer):
         core.hooks.host_ready.follow(self._note_return)
         core.hooks.serving.follow(self._resume)
         core.published.serve(self)
-        text = "Stored losses of hosts for which the VRM has no black box"
+        text = "Recorded host losses that the VRM has no black box for"
         core.published.gauge("fusion_vrm_black_boxes_missing", text, lambda: len(self._lacking()))
 
     # Losses
@@ -174,7 +174,7 @@ class LostBlackBoxes(BlackBoxesServicer):
         )
         for (kind, party, _), reply in zip(asked, replies, strict=True):
             if reply is None:
-                found.missing.append(f"{kind} {party} does not answer")
+                found.missing.append(f"{kind} {party} is not responding")
             else:
                 found.MergeFrom(reply)
         return found

@@ -54,7 +54,7 @@ class CopyHosts:
             return CopyChoice()
         due_s = min(free_s.values())
         wait = Wait(vm.name, Cause.DETECTION, vm.spec.local_host, FIRST_SEEN, due_s=due_s)
-        detail = "HA waits a lease for it, since it has the newest data"
+        detail = "it has the newest data, so HA waits one lease period for it"
         return CopyChoice(wait=replace(wait, detail=detail, other_key="storage.lease"))
 
     def _free_from_s(self, host: Host, failover: Failover) -> float:

@@ -25,4 +25,4 @@ class FailoverDelays:
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         if self._clock.now() <= self._waits_until_s:
-            conditions.busy_with("a failover waits for the end of its delay")
+            conditions.busy_with("a failover is waiting for its delay to pass")

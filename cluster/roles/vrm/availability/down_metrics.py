@@ -26,11 +26,11 @@ class DownMetrics:
     def publish(self) -> None:
         gauge = self._core.published.gauge
         text = (
-            "1 for a VM that should run, but is frozen, silent, restarting, off after a failure, "
-            "or without the VMs that its guest needs"
+            "1 for a VM that should be running but is frozen, not responding, restarting, off "
+            "after a failure, or waiting for VMs it depends on"
         )
         gauge("fusion_vrm_vm_down", text, self._vms, "cluster", "vm", "vm_name", "reason")
-        text = "1 for a host in maintenance mode that has no VMs, also while it is dead"
+        text = "1 for a host in maintenance mode that has no VMs, even if it is dead"
         gauge("fusion_vrm_host_out_of_service", text, self._hosts, "cluster", "host")
 
     def _vms(self) -> dict[tuple[str, ...], int]:

@@ -60,7 +60,7 @@ class HostPower:
         every_s = RETURN_INTERVALS * self.core.interval_s  # between two looks at the power
         for _, until_s in self._boots:
             conditions.intervals_s.add(every_s)
-            conditions.expect("a host boots", until_s - every_s - self.core.clock.now())
+            conditions.expect("a host is booting", until_s - every_s - self.core.clock.now())
 
     def notify_ready(self, host: Host) -> None:
         """Wake all that wait for ``host``, which accepts requests now."""
@@ -88,7 +88,7 @@ class HostPower:
         session, losses = host.session, self.availability.power_losses
         lost = host.reachable and await losses.of(host, host.incarnation) is not None
         if lost and host.reachable and host.session == session:
-            self.liveness.disconnect(host, f"host {host.name} has lost its power")
+            self.liveness.disconnect(host, f"host {host.name} lost power")
 
     async def power_on(self, host: Host) -> str:
         """Switch ``host`` on; return the reason of a failure.
@@ -123,9 +123,9 @@ class HostPower:
             if await self._ready_within(host, limit_s, incarnation):
                 return ""
             if incarnation <= host.ended:
-                return f"host {host.name} was switched off while it booted"
+                return f"host {host.name} was powered off while booting"
             if await self.availability.power_losses.of(host, incarnation) is not None:
-                reason = f"host {host.name} lost its power while it booted"
+                reason = f"host {host.name} lost power while booting"
                 if host.state is HostState.BOOTING:
                     self._mark_faulty(host, reason)
                 return reason
@@ -133,12 +133,12 @@ class HostPower:
                 break
         if host.lacks_quorum:
             if host.state is HostState.BOOTING:
-                self.liveness.disconnect(host, f"host {host.name} is on, and waits for the quorum")
+                self.liveness.disconnect(host, f"host {host.name} is on and waiting for quorum")
             return ""
-        reason = f"host {host.name} has power, but its agent never registered"
+        reason = f"host {host.name} is powered on, but its agent never registered"
         if host.state is HostState.BOOTING:
             self.liveness.disconnect(host, reason)
-        return f"{reason}; cut its power, or reboot it"
+        return f"{reason}; power it off or reboot it"
 
     def _waits_for_votes(self, host: Host) -> bool:
         """Return whether ``host`` lacks the quorum, and no boot of another is about to end that."""
@@ -167,7 +167,7 @@ class HostPower:
         self._ready[host.name].notify()  # it may have been booting
         outcomes = []
         if wanted:
-            outcomes.append(f"{len(wanted)} of its VMs fail over to other hosts")
+            outcomes.append(f"{len(wanted)} of its VMs will fail over to other hosts")
         if len(vms) > len(wanted):
             outcomes.append(f"{len(vms) - len(wanted)} are stopped")
         return ", ".join(outcomes)
@@ -175,7 +175,7 @@ class HostPower:
     def _handle_refusal(self, host: Host, error: FusionError | grpc.aio.AioRpcError) -> str:
         """Return why ``host`` was not switched on, after recording the state that it is in."""
         cause = error_of(error, "the BMC") if isinstance(error, grpc.aio.AioRpcError) else error
-        reason = f"host {host.name} cannot be switched on: {cause}"
+        reason = f"host {host.name} can't be powered on: {cause}"
         if host.state is HostState.BOOTING:  # else its agent registered all the same, or it is off
             if host.incarnation > host.ended:
                 self.liveness.disconnect(host, reason)  # its VMs may still run

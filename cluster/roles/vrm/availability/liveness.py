@@ -64,7 +64,7 @@ class Liveness:
         reaction_s = self.core.interval_s + 2 * inventory.datacenter.renewal_s
         is_decided = self.detector.suspicion(now_s - reaction_s)
         if some(is_judged & is_overdue & ~is_decided):
-            conditions.busy_with("the failure detector waits for a silent host")
+            conditions.busy_with("the failure detector is waiting for a host that isn't responding")
 
     def _skip(self, skip: Skip) -> None:
         self._due_s = skip.moved(self._due_s)
@@ -84,7 +84,7 @@ class Liveness:
                 self.core.inventory.suspensions.note(ran_s, self.core.clock.now() + slack_s)
             if late_s > self.core.interval_s:
                 # The VRM itself was suspended; the heartbeats are still waiting to be read.
-                log.warning("the VRM was suspended; this sweep for silent hosts is left out")
+                log.warning("the VRM was suspended; skipping this check for unresponsive hosts")
                 self._due_s = self.core.clock.now()
             else:
                 self.sweep()
@@ -100,7 +100,7 @@ class Liveness:
         with self.core.store.transaction():
             for row in places(silent).tolist():
                 host = self.core.inventory.hosts[row]
-                self.disconnect(host, f"host {host.name} is {self.detector.why(row, now_s)}")
+                self.disconnect(host, f"host {host.name} {self.detector.why(row, now_s)}")
 
     def disconnect(self, host: Host, reason: str) -> None:
         """Disconnect ``host``; its VMs are unknown until it reports again."""

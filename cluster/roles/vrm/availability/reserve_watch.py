@@ -42,9 +42,9 @@ class ReserveWatch:
         for name, why in self._found.items():
             if name in before and name not in self._reported:
                 self._reported[name] = None
-                text = f"cluster {name} does not keep enough failover capacity: {why}"
+                text = f"cluster {name} doesn't have enough failover capacity: {why}"
                 self._events.emit(Severity.WARNING, RESERVE, text, cluster=name, about=name)
         for name in [name for name in self._reported if name not in self._found]:
             del self._reported[name]
-            text = f"cluster {name} keeps enough failover capacity again"
+            text = f"cluster {name} has enough failover capacity again"
             self._events.emit(Severity.INFO, RESERVE, text, cluster=name, about=name)

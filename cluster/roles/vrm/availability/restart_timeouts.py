@@ -46,7 +46,7 @@ class RestartTimeouts:
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         if self._until_s:
             left_s = min(self._until_s.values()) - self.core.clock.now()
-            conditions.expect("HA tries to start a VM without its storage", left_s)
+            conditions.expect("HA is trying to start a VM without its storage", left_s)
 
     def _check(self) -> None:
         core, now_s = self.core, self.core.clock.now()

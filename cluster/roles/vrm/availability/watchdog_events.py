@@ -78,10 +78,10 @@ class WatchdogEvents:
         if self._reported.get(host) == entry.incarnation or not _is_missed(host):
             return
         self._reported[host] = entry.incarnation
-        outcome = "it has no VMs with HA, so it stays on, but takes no VMs"
+        outcome = "it has no HA VMs, so it stays on but won't accept VMs"
         if entry.armed:
-            outcome = "it has VMs with HA, so its watchdog will reset it"
-        votes = f"it reaches {entry.votes} of the {entry.needed} votes that it needs"
+            outcome = "it has HA VMs, so its watchdog will reset it"
+        votes = f"it has {entry.votes} of the {entry.needed} votes it needs"
         text = f"host {host.name} has no quorum: {votes}; {outcome}"
         self._core.events.emit_about(host, Severity.ERROR, "host.no-quorum", text)
 

@@ -52,7 +52,7 @@ class BalancingConfiguration:
             self.core.events.emit(
                 Severity.INFO,
                 "drs.configured",
-                f"cluster {cluster.name}: new settings ({', '.join(values.mask.paths)})",
+                f"cluster {cluster.name}: settings changed ({', '.join(values.mask.paths)})",
                 cluster=cluster.name,
             )
         self.changed()
@@ -66,18 +66,20 @@ class BalancingConfiguration:
         hosts = len(self.core.inventory.hosts_of(cluster.name))
         if not 1 <= cluster.power.least_hosts <= hosts:
             raise InvalidInput(
-                f"power.least_hosts: cluster {cluster.name} has {hosts} hosts; "
-                f"write a number from 1 to {hosts}"
+                f"power.least_hosts: cluster {cluster.name} has {hosts} hosts; must be from 1 to "
+                f"{hosts}"
             )
 
 
 def _check_paths(mask: FieldMask) -> None:
     if not mask.paths:
-        raise InvalidInput("mask: empty; name the settings to change, for example power.automation")
+        raise InvalidInput(
+            "mask: empty; specify the settings to change, for example power.automation"
+        )
     descriptor = balancing_pb2.ConfigureBalancingRequest.DESCRIPTOR
     for path in mask.paths:
         known = path.startswith(("balancing.", "power.")) or path in ("balancing", "power")
         if not known or not FieldMask(paths=[path]).IsValidForDescriptor(descriptor):
             raise InvalidInput(
-                f"mask: {path!r} is not a setting; write for example power.automation"
+                f"mask: unknown setting {path!r}; use a name such as power.automation"
             )

@@ -58,8 +58,8 @@ class Execution:
                     raise Refused(f"recommendation {record.number} is outdated: {why}")
             elif record.state in (FAILED, EXPIRED):
                 raise Refused(
-                    f"recommendation {record.number} is outdated: it {_ended(record)}; "
-                    "'fusion drs run' makes new ones"
+                    f"recommendation {record.number} is outdated: it {_ended(record)}; 'fusion "
+                    "drs run' generates new ones"
                 )
         begun = [record for record in wanted if record.state == OPEN]
         with self.core.store.transaction():
@@ -140,7 +140,7 @@ class Execution:
                 self._end(
                     record,
                     FAILED,
-                    f"recommendation {number}, on which it depends, {_ended(earlier)}",
+                    f"it depends on recommendation {number}, which {_ended(earlier)}",
                 )
                 return
         task = self._task_of(record)
@@ -199,7 +199,7 @@ class Execution:
 def _why_unused(host: Host) -> str:
     """Return why no VM can leave or reach ``host``, or an empty string."""
     if host.withdrawn and host.state is HostState.NORMAL:
-        return f"{host.name} is being taken out of use"
+        return f"{host.name} is being taken out of service"
     return "" if host.state is HostState.NORMAL else f"{host.name} is {host.state}"
 
 

@@ -47,7 +47,7 @@ class ImbalanceWatch:
 
     def ignore_loads(self, cluster: str) -> None:
         """Report no imbalance of ``cluster``, since its settings do not demand balance."""
-        self._clear(cluster, f"load balancing is not active in cluster {cluster} now")
+        self._clear(cluster, f"DRS is not currently active in cluster {cluster}")
 
     def _count_time(self, cluster: str, interval_s: float, why: str) -> None:
         now_s = self._clock.now()

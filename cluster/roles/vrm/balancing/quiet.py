@@ -50,7 +50,7 @@ class QuietBalancing:
         is_outdated = current.planned_s < now_s - conditions.unchanged_s
         can_plan = not self._core.hooks.management_down()
         if is_outdated and can_plan and self._balancer.states.waiting.of(cluster.name):
-            conditions.expect("DRS looks for room", current.sample_s - now_s)
+            conditions.expect("DRS is looking for capacity", current.sample_s - now_s)
 
     def _judge_numa(self, cluster: ClusterSpec, conditions: SkipConditions) -> None:
         """Allow only constant loads on NUMA hosts, where demand depends on all earlier loads."""
@@ -65,7 +65,7 @@ class QuietBalancing:
                 conditions.end_within(until_s - now_s)
                 if low < high:
                     conditions.cannot_skip(
-                        f"cluster {cluster.name} balances changing loads on NUMA hosts"
+                        f"cluster {cluster.name} is balancing changing loads on NUMA hosts"
                     )
                     return
 

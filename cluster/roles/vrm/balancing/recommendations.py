@@ -49,7 +49,7 @@ class RecommendationLog:
         record = self._records.get(number)
         if record is None:
             raise NotFound(
-                f"there is no recommendation {number}; 'fusion drs recommendations' shows all"
+                f"recommendation {number} not found; 'fusion drs recommendations' shows them all"
             )
         return record
 

@@ -71,7 +71,7 @@ class BalancingService(balancing_pb2_grpc.BalancingServicer):
         self, request: pb.ApplyRecommendationsRequest
     ) -> pb.ApplyRecommendationsResponse:
         if bool(request.numbers) == request.all:
-            raise InvalidInput("numbers: name recommendations, or ask for all open ones")
+            raise InvalidInput("numbers: specify recommendations, or ask for all open ones")
         cluster = self.core.inventory.cluster(request.cluster).name if request.cluster else ""
         numbers = request.numbers or [record.number for record in self.log.open(cluster)]
         return pb.ApplyRecommendationsResponse(recommendations=self.execution.apply(numbers))

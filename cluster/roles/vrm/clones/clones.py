@@ -53,11 +53,11 @@ class Changes:
         check_changeable("clone", sorted(fields), VmState.STOPPED)
         if memory and not fields <= KEPT_HERE:
             raise InvalidInput(
-                "changes: clones with memory go on as their source was; clone a snapshot without "
-                "memory, or change the clones once they are stopped"
+                "changes: clones with memory keep their source's settings; clone a snapshot "
+                "without memory, or change the clones once they are stopped"
             )
         if count > 1 and any(card.address for card in self.values.vnics):
-            raise InvalidInput("changes: several clones cannot have the same address; give none")
+            raise InvalidInput("changes: multiple clones can't share an address; don't specify one")
 
     def apply(self, spec: VmSpec) -> VmSpec:
         return merged_spec(spec, self.values, self.mask) if self.mask.paths else spec
@@ -132,14 +132,15 @@ class Clones:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DEVICE,
-                    f"VM {vm.title} uses the GPU {vm.spec.gpu} of its host, which no other VM can "
-                    "have",
+                    f"VM {vm.title} uses its host's {vm.spec.gpu} GPU, which can't be shared with "
+                    "another VM",
                 )
             )
         if not vm.spec.volumes:
             raise Refused(
                 blocked_by(
-                    ObstacleKind.DISKS, f"VM {vm.title} has no volume, so there is nothing to clone"
+                    ObstacleKind.DISKS,
+                    f"VM {vm.title} has no volumes, so there is nothing to clone",
                 )
             )
         check_no_member(vm, NotForMembers.CLONE)
@@ -180,8 +181,8 @@ class Clones:
         names = clone_names(wanted.name, wanted.count)
         taken = [name for name in names if self.core.inventory.vm_named(name) is not None]
         if taken:
-            verb = "is a VM" if len(taken) == 1 else "are VMs"
-            raise InvalidInput(f"name: there {verb} {some_of(taken)} already; choose another name")
+            verb = "is already a VM named" if len(taken) == 1 else "are already VMs named"
+            raise InvalidInput(f"name: there {verb} {some_of(taken)}; choose another name")
         array = self._array_of(spec, wanted.datastore)
         changes.check(count=wanted.count, memory=memory)
         specs = [*map(changes.apply, specs_of_clones(spec, wanted, array, memory=memory))]
@@ -205,8 +206,8 @@ class Clones:
             raise InvalidInput(f"host: {name} is not in cluster {clone.cluster}")
         if clone.local_host not in ("", name):
             raise InvalidInput(
-                f"host: {name} does not reach disks that are local to {clone.local_host}; "
-                "choose another host or datastore"
+                f"host: {name} can't access disks that are local to {clone.local_host}; choose "
+                "another host or datastore"
             )
 
     def _check_stays(self, source: Vm) -> None:
@@ -227,7 +228,7 @@ class Clones:
         if linked and clone.local_host != source.local_host:
             raise InvalidInput(
                 f"datastore: the clones would read an image that is local to {source.local_host}; "
-                "choose a datastore of that host, or make full clones without memory"
+                "choose a datastore on that host, or create full clones without memory"
             )
         return clone.volumes
 
@@ -239,13 +240,11 @@ class Clones:
         array = LOCAL_ROLE if is_entry else self.arrays.array_of.get(datastore)
         if array is None:
             known = ", ".join(self.arrays.array_of)
-            raise InvalidInput(
-                f"datastore: there is no datastore {datastore!r}; there are: {known}"
-            )
+            raise InvalidInput(f"datastore: {datastore!r} not found; available: {known}")
         if spec.arrays != (array,):
             raise InvalidInput(
-                f"datastore: {datastore} is on storage {array}, and the image on "
-                f"{' and '.join(spec.arrays)}; arrays clone only to their own datastores"
+                f"datastore: {datastore} is on storage {array}, but the image is on "
+                f"{' and '.join(spec.arrays)}; an array can only clone to its own datastores"
             )
         return array
 

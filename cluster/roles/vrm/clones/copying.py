@@ -144,7 +144,7 @@ class CloneVolumes:
                     await self.arrays.delete_volumes(array, numbers)
                     break
                 except FusionError:
-                    self.core.tasks.set_wait_reason(task, f"waits for storage {array}")
+                    self.core.tasks.set_wait_reason(task, f"waiting for storage {array}")
                     await self.core.clock.sleep(self.retry_s)
 
 

@@ -78,7 +78,7 @@ class Images:
             *(each.number for each in self.log.of_vm(vm)), but="copy"
         )
         if users:
-            raise Refused(f"VM {vm.title} has the image of {users}; delete those first")
+            raise Refused(f"VM {vm.title} holds the base image for {users}; delete those first")
 
     def release_deleted(self, numbers: Sequence[int]) -> None:
         """Release the images of deleted VMs that no array has any more, within a transaction."""

@@ -67,7 +67,11 @@ class CloneProcedure:
             self.start.keep(task, clones, memory=order.memory)
             self.core.spawn(self._start(task, clones))
         elif order.cancelled or not order.snapshot:
-            why = "it was cancelled" if order.cancelled else f"{RESTARTED} before the image existed"
+            why = (
+                "it was cancelled"
+                if order.cancelled
+                else f"{RESTARTED} before the image was created"
+            )
             self.core.spawn(self._undo(task, clones, why))
         else:
             self._begin(task)
@@ -126,7 +130,7 @@ class CloneProcedure:
             image = await self.images.take(source, task)
             clone, *_ = order.clones(self.core.inventory)
             if not can_be_copied(clone.spec, image.vm.spec, image.number):
-                raise Refused(f"the disks of VM {source.title} have changed meanwhile")
+                raise Refused(f"the disks of VM {source.title} changed in the meantime")
             with self.core.store.transaction():
                 self._set_image(task, image)
         return image
@@ -165,7 +169,7 @@ class CloneProcedure:
             self.core.tasks.succeed(task)
             return
         why = summary(failures, len(clones))
-        reason = caused_by(f"all clones exist, but {why}", why)
+        reason = caused_by(f"all clones were created, but {why}", why)
         self.core.tasks.fail(task, reason)
         self._emit(task, Severity.INFO, reason)
 
@@ -182,7 +186,7 @@ class CloneProcedure:
             if CloneOrder.of(task).cancelled:
                 self.core.tasks.end_cancelled(task)
                 return
-            reason = caused_by(f"there is no new VM: {reason}", reason)
+            reason = caused_by(f"no VM was created: {reason}", reason)
             self.core.tasks.fail(task, reason)
             self._emit(task, Severity.ERROR, reason)
 

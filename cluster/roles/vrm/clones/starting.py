@@ -82,7 +82,7 @@ class CloneStart:
         try:
             wake = wake or self.hibernation.wake(vm, request_id, only_on=self._host_of(task))
         except FusionError as refusal:
-            text = f"VM {vm.title} did not wake: {refusal}"
+            text = f"VM {vm.title} failed to wake: {refusal}"
             self.core.events.emit_about(vm, Severity.ERROR, WAKE, text, task=task)
             return str(refusal)
         await self.core.tasks.wait_until_ended(wake)

@@ -60,8 +60,8 @@ class TemplateLog:
         """Return a template. Raises ``NotFound``, suggesting the closest name."""
         template = self._templates.get(name)
         if template is None:
-            hint = suggestion(name, self._templates, "'fusion template list' shows all")
-            raise NotFound(f"there is no template {name!r}; {hint}")
+            hint = suggestion(name, self._templates, "'fusion template list' shows all templates")
+            raise NotFound(f"template {name!r} not found; {hint}")
         return template
 
     def get(self, name: str) -> Template | None:

@@ -60,7 +60,7 @@ class Templates:
             raise InvalidInput(f"template: {violation.sentence}")
         self._check_single(name)
         if self.log.get(name) is not None:
-            raise InvalidInput(f"template: there is a template {name} already; choose another name")
+            raise InvalidInput(f"template: {name} already exists; choose another name")
         return self._freeze(CREATE, name, vm, snapshot, request_id, labels=labels)
 
     def update(self, name: str, vm: Vm, snapshot: str, request_id: str) -> Task:
@@ -74,17 +74,17 @@ class Templates:
             if before.array != after.array:
                 raise Refused(
                     f"VM {clone.title} is a linked clone of template {name} on array "
-                    f"{before.array}, and the first disk of VM {vm.title} is on {after.array}"
+                    f"{before.array}, but the first disk of VM {vm.title} is on {after.array}"
                 )
             if before.host != after.host:
                 raise Refused(
-                    f"VM {clone.title} is a linked clone of template {name} on {before.host}, and "
+                    f"VM {clone.title} is a linked clone of template {name} on {before.host}, but "
                     f"the first disk of VM {vm.title} is local to {after.host}"
                 )
             if before.size_bytes < after.size_bytes:
                 raise Refused(
-                    f"VM {clone.title} is a linked clone of template {name}, and its first disk is "
-                    f"smaller than that of VM {vm.title}; enlarge it first"
+                    f"VM {clone.title} is a linked clone of template {name}, and its first disk "
+                    f"is smaller than the first disk of VM {vm.title}; enlarge it first"
                 )
         return self._freeze(UPDATE, name, vm, snapshot, request_id, labels=template.spec.labels)
 
@@ -95,7 +95,7 @@ class Templates:
         clones = self.log.clones(template)
         if clones:
             names = some_of([vm.title for vm in clones])
-            raise Refused(f"template {name} is the image of {names}; delete those first")
+            raise Refused(f"template {name} is the base image for {names}; delete those first")
         with self.core.store.transaction():
             task = self.core.tasks.open(DELETE, name, name, request_id)
             self.log.remove(template)
@@ -106,7 +106,9 @@ class Templates:
     def _check_single(self, name: str) -> None:
         task = self._under_way.get(name)
         if task is not None:
-            raise Refused(f"template {name} is busy with task {task.id} ({task.kind}); wait")
+            raise Refused(
+                f"template {name} is busy with task {task.id} ({task.kind}); wait for it to finish"
+            )
 
     # Images
 
@@ -115,8 +117,8 @@ class Templates:
     ) -> Task:
         if self.images.of(vm):
             raise Refused(
-                f"VM {vm.title} is a linked clone, which cannot be a template; make a full clone "
-                "of it first"
+                f"VM {vm.title} is a linked clone, so it can't become a template; create a full "
+                "clone of it first"
             )
         image = self.clones.image_of(vm, snapshot)
         with self.core.store.transaction():
@@ -150,14 +152,16 @@ class Templates:
             self.log.put(template)
             if before is not None:
                 self.snapshots.release(before.image, template.user)
-        self.core.outcomes.succeed(task, f"template {name} has the disks of VM {image.vm.title}")
+        self.core.outcomes.succeed(
+            task, f"template {name} now contains the disks of VM {image.vm.title}"
+        )
 
     def _fail(self, task: Task, reason: str) -> None:
         self.core.outcomes.fail(
-            task, caused_by(f"template {task.entity} stays as it is: {reason}", reason)
+            task, caused_by(f"template {task.entity} was not changed: {reason}", reason)
         )
 
     def _resume(self, task: Task) -> None:
         """End an order that a restart of the VRM interrupted before there was an image."""
         self.snapshots.release_all(ImageUser.of_task(task))
-        self._fail(task, f"{RESTARTED} before the image existed; repeat the request")
+        self._fail(task, f"{RESTARTED} before the image was created; try again")

@@ -69,8 +69,8 @@ class CloneUpdates:
         if template is None:
             return None
         if self.snapshots.of_vm(vm) or self.core.hooks.has_volume_snapshots(vm):
-            why = "it has snapshots, which would not fit another image"
-            text = f"VM {vm.title} keeps an earlier image of template {template.name}: {why}"
+            why = "it has snapshots, which wouldn't match the new image"
+            text = f"VM {vm.title} is still using an older image of template {template.name}: {why}"
             self.core.events.emit_about(vm, Severity.WARNING, IMAGE, text, task=start.task)
             return None
         self.images.add(template.image, vm)  # and to the other one, until the array has confirmed
@@ -83,7 +83,7 @@ class CloneUpdates:
         try:
             await self.arrays.fence(array, epochs)
         except FusionError as silence:
-            return dict.fromkeys(epochs, f"it is to read a new image, and {silence}")
+            return dict.fromkeys(epochs, f"it needs to switch to a new image, but {silence}")
         reasons = await asyncio.gather(*(self._change_image(each) for each in updates))
         return {number: why for number, why in zip(epochs, reasons, strict=True) if why}
 
@@ -98,7 +98,7 @@ class CloneUpdates:
 
     def _confirm(self, start: VmOperation, template: Template) -> None:
         vm = start.vm
-        text = f"VM {vm.title} reads a new image of template {template.name}"
+        text = f"VM {vm.title} switched to the new image of template {template.name}"
         with self.core.store.transaction():
             for image in self.images.of(vm):
                 if image is not template.image:

@@ -31,10 +31,10 @@ def build(core: Core, agents: Agents, datacenter: LaunchedDatacenter, network: N
     orders = DatastoreOrders(core, log=log, volumes=volumes, procedure=procedure)
     published.serve(DatastoresService(core, orders))
     published.show(log, procedure)
-    text = "Size of the devices of an array that belong to no datastore"
+    text = "Size of an array's devices that are not assigned to a datastore"
     free = partial(_free_bytes, log.catalog)
     published.gauge("fusion_vrm_free_device_bytes", text, free, "array")
-    text = "Datastores that admit no new volumes"
+    text = "Datastores that don't accept new volumes"
     published.gauge("fusion_vrm_closed_datastores", text, lambda: len(log.catalog.closed))
 
 

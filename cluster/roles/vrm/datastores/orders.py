@@ -40,7 +40,7 @@ class DatastoreOrders:
             raise InvalidInput(str(violation))
         expected = self._expected()
         if any(each.name == name for one in expected.values() for each in one.datastores):
-            raise Refused(f"there is a datastore {name} already; choose another name")
+            raise Refused(f"datastore {name} already exists; choose another name")
         change = self._change(ChangeKind.CREATE, name, devices, size_bytes)
         chosen = _chosen(expected, array, devices)
         changed(chosen, change)
@@ -61,7 +61,9 @@ class DatastoreOrders:
         self._check_unused(name)
         leaving = {t.entity for t in self.procedure.under_way() if t.kind == ChangeKind.DELETE}
         if self.log.catalog.array_of.keys() <= {name, *leaving}:
-            raise Refused(f"datastore {name} is the last one, and VMs need one; create another")
+            raise Refused(
+                f"datastore {name} is the last one, and VMs need at least one; create another first"
+            )
         return self.procedure.begin(array, self._change(ChangeKind.DELETE, name), request_id)
 
     def reopen(self, name: str, request_id: str) -> Task:
@@ -71,7 +73,7 @@ class DatastoreOrders:
         with self.core.store.transaction():
             self.log.reopen(name)
             task = self.core.tasks.open(REOPEN, name, name, request_id)
-            self.core.outcomes.succeed(task, f"datastore {name} admits new volumes")
+            self.core.outcomes.succeed(task, f"datastore {name} now accepts new volumes")
         return task
 
     def _change(
@@ -92,7 +94,7 @@ class DatastoreOrders:
         there = [each.title for each in self.volumes.all() if each.spec.datastore == name]
         if there:
             raise Refused(
-                f"datastore {name} is not empty: it has {some_of(there)}; delete or move its "
+                f"datastore {name} is not empty: it contains {some_of(there)}; delete or move its "
                 f"volumes, for example with 'fusion datastore evacuate {name}'"
             )
 
@@ -105,9 +107,7 @@ def _chosen(arrays: dict[str, ArraySpec], name: str, devices: Sequence[str]) -> 
         raise Refused("this datacenter has no storage arrays, so it has no datastores")
     if name:
         if name not in arrays:
-            raise InvalidInput(
-                f"array: there is no array {name[:64]!r}; there are: {', '.join(arrays)}"
-            )
+            raise InvalidInput(f"array: {name[:64]!r} not found; available: {', '.join(arrays)}")
         return arrays[name]
     found = list(arrays.values())
     if devices:
@@ -115,9 +115,9 @@ def _chosen(arrays: dict[str, ArraySpec], name: str, devices: Sequence[str]) -> 
         found = [each for each in found if any(one.name == first for one in each.devices)]
         if not found:
             raise InvalidInput(
-                f"device: no array has a device {first[:64]!r}; see 'fusion datastore devices'"
+                f"device: {first[:64]!r} not found on any array; see 'fusion datastore devices'"
             )
         found = [each for each in found if first not in users_of(each)] or found[:1]
     if len(found) > 1:
-        raise InvalidInput(f"array: name one of {', '.join(each.name for each in found)}")
+        raise InvalidInput(f"array: specify one of {', '.join(each.name for each in found)}")
     return found[0]

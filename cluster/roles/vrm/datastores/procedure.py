@@ -96,7 +96,7 @@ class LayoutProcedure:
         """Wait for earlier changes: the array ignores a number that is below its last one."""
         for other in self.under_way():
             if other.number < task.number and order_of(other)[0] == array and not other.ended:
-                self.core.tasks.set_wait_reason(task, f"waits for task {other.id}")
+                self.core.tasks.set_wait_reason(task, f"waiting for task {other.id}")
                 await self.core.tasks.wait_until_ended(other)
 
     async def _wait_for_deletions(self, array: str) -> None:
@@ -112,7 +112,7 @@ class LayoutProcedure:
             try:
                 return await self.layouts.change(array, change, task.number)
             except FusionError as silence:
-                self.core.tasks.set_wait_reason(task, f"waits: {silence}")
+                self.core.tasks.set_wait_reason(task, f"waiting: {silence}")
             await self.core.clock.sleep(self.repetition.retry_s)
 
     def _end(self, task: Task, change: LayoutChange, refusal: str) -> None:

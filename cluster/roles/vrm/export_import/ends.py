@@ -15,7 +15,7 @@ from fusion.errors import Refused
 EXPORT, IMPORT = "vm.export", "vm.import"
 
 #: Reason for the end of a transfer whose caller is gone.
-LEFT = "the caller has left"
+LEFT = "the caller disconnected"
 
 _CALLERS = {EXPORT: "reader", IMPORT: "sender"}
 
@@ -47,7 +47,11 @@ class TransferTasks:
         """End ``task``, with the ``reason`` if not all of ``vm`` was transferred."""
         noun, severity = _noun(task), Severity.INFO
         if reason == LEFT or (reason and task.mode == CANCELLING):
-            by = f"its {_CALLERS[task.kind]}, who left" if reason == LEFT else "the operator"
+            by = (
+                f"its {_CALLERS[task.kind]}, which disconnected"
+                if reason == LEFT
+                else "the operator"
+            )
             self.core.tasks.end_cancelled(task, by=by)
             text = f"the {noun} of VM {vm.title} was cancelled"
         elif reason:

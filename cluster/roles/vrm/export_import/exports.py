@@ -62,15 +62,15 @@ class VmExports(TransferTasks):
     def open(self, vm: Vm, memory: bool, request_id: str) -> Task:
         """Open the task of an export; ``run`` has to follow at once. Raises ``Refused``."""
         if self.core.tasks.of_request(request_id) is not None:
-            raise Refused("this export was requested before; use a new request_id for each")
+            raise Refused("this export was already requested; use a new request_id for each export")
         check_no_member(vm, NotForMembers.EXPORT)
         check_no_program(self.core, vm, NotWithProgram.EXPORT)
         check_not_migrating(vm, self.core.migrations)
         if vm.state is VmState.CREATING:
-            raise Refused(f"VM {vm.title} is being created; wait")
+            raise Refused(f"VM {vm.title} is still being created; try again later")
         if memory and vm.state not in (VmState.RUNNING, VmState.HIBERNATED):
             raise Refused(
-                f"VM {vm.title} is {vm.state}, so there is no memory to export; leave out --memory"
+                f"VM {vm.title} is {vm.state}, so there is no memory to export; omit --memory"
             )
         task = self.core.tasks.open(EXPORT, vm.id, vm.name, request_id)
         self.core.tasks.unlock(task)
@@ -153,7 +153,7 @@ class VmExports(TransferTasks):
             async with self.core.clock.timeout(PATIENCE_S):
                 await send(piece)
         except TimeoutError:
-            raise FusionError(f"its reader has taken nothing for {PATIENCE_S:g} s") from None
+            raise FusionError(f"the reader hasn't read anything for {PATIENCE_S:g} s") from None
 
     # Ends
 
@@ -172,7 +172,7 @@ class VmExports(TransferTasks):
     def _resume(self, task: Task) -> None:
         """End an export that a restart of the VRM interrupted."""
         self.snapshots.release_all(_user(task))
-        self.core.tasks.fail(task, f"{RESTARTED}, which ended the export; repeat it")
+        self.core.tasks.fail(task, f"{RESTARTED}, which aborted the export; try again")
 
 
 def _user(task: Task) -> ImageUser:

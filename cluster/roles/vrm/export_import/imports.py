@@ -73,12 +73,12 @@ class VmImports(TransferTasks):
     def _checked(self, order: pb.ImportOrder) -> VmSpec:
         """Return the specification of the new VM. Raises ``InvalidInput`` and ``Refused``."""
         if self.core.tasks.of_request(order.request_id) is not None:
-            raise Refused("this import was requested before; use a new request_id for each")
+            raise Refused("this import was already requested; use a new request_id for each import")
         spec = self.translation.spec(order)
         spec = spec.in_cluster(self.core.inventory.cluster(spec.cluster))
         existing = self.core.inventory.vm_named(spec.name)
         if existing is not None:
-            raise InvalidInput(f"there is a VM {existing.title} already; give another NAME")
+            raise InvalidInput(f"VM {existing.title} already exists; specify another NAME")
         hosts = [host.spec for host in self.core.inventory.hosts_of(spec.cluster)]
         spec = self.volumes.with_volumes(complete_spec(spec, hosts))
         try:
@@ -86,7 +86,7 @@ class VmImports(TransferTasks):
         except InvalidInput as problem:
             new_cards = tuple(replace(card, address="", mac="") for card in spec.vnics)
             self.check_cards(replace(spec, vnics=new_cards), None)  # raises all other mistakes
-            raise InvalidInput(f"{problem}, or give --new-addresses") from None
+            raise InvalidInput(f"{problem}, or pass --new-addresses") from None
         return spec
 
     async def _check_room(self, spec: VmSpec, totals: pb.TransferEnd) -> None:
@@ -103,8 +103,8 @@ class VmImports(TransferTasks):
                 free_bytes = datastore.capacity_bytes - datastore.allocated_bytes
                 if datastore.name == name and size_bytes > free_bytes:
                     raise InvalidInput(
-                        f"datastore {name} has {format_size(max(free_bytes, 0))} free, and the VM "
-                        f"needs {format_size(size_bytes)} there; give another --datastore"
+                        f"datastore {name} has {format_size(max(free_bytes, 0))} free, but the VM "
+                        f"needs {format_size(size_bytes)}; choose another --datastore"
                     )
 
     # Steps
@@ -142,11 +142,11 @@ class VmImports(TransferTasks):
             elif piece.HasField("memory") and image_epoch:
                 await self._write_memory(vm, image_epoch, piece.memory, received)
             else:
-                refuse("it has an unexpected piece")
+                refuse("it contains an unexpected part")
             done_bytes = sum(received.stored_bytes) + received.memory_bytes
             self.core.tasks.progress(task, min(done_bytes / max(total_bytes, 1), 1.0))
         if not received == expected == incoming.end:
-            refuse("some of its pieces are missing")
+            refuse("some parts are missing")
         if image_epoch:
             await self._make_valid(vm, image_epoch, received.memory_parts)
         return image_epoch
@@ -155,7 +155,7 @@ class VmImports(TransferTasks):
         self, vm: Vm, written: pb.VolumeBlocks, received: pb.TransferEnd
     ) -> None:
         if written.volume >= len(received.blocks):
-            refuse(f"it has blocks of volume {written.volume}, which the VM does not have")
+            refuse(f"it contains blocks for volume {written.volume}, which the VM doesn't have")
         received.blocks[written.volume] += len(written.blocks)
         received.stored_bytes[written.volume] += sum(one.size_bytes for one in written.blocks)
         request = storage_pb2.WriteRequest(
@@ -181,7 +181,7 @@ class VmImports(TransferTasks):
         await self.contents.write_memory(vm.spec.volumes[0].array, request)
         reply = await self.contents.insist(lambda: self.homes.hand_over(vm, vm.epoch, image_epoch))
         if not reply.granted:
-            refuse("its memory is not complete")
+            refuse("its memory is incomplete")
 
     # Ends
 
@@ -201,7 +201,7 @@ class VmImports(TransferTasks):
     def _resume(self, task: Task) -> None:
         """Undo an import that a restart of the VRM interrupted."""
         vm = self.core.inventory.known_vm(task.entity)
-        reason = f"{RESTARTED}, which ended the import; repeat it"
+        reason = f"{RESTARTED}, which aborted the import; try again"
         if vm is not None and vm.state is VmState.CREATING:
             self._undo(vm, task, reason)
         else:

@@ -24,10 +24,10 @@ class IncomingPieces:
     async def order(self) -> pb.ImportOrder:
         piece = await self._next()
         if not piece.HasField("order"):
-            refuse("it does not begin with an order")
+            refuse("it doesn't start with an import request")
         totals, volumes = piece.order.totals, len(piece.order.vm.spec.volumes)
         if not len(totals.blocks) == len(totals.stored_bytes) == volumes:
-            refuse("its totals are not those of its volumes")
+            refuse("its totals don't match its volumes")
         return piece.order
 
     async def __aiter__(self) -> AsyncIterator[pb.TransferPiece]:
@@ -40,9 +40,9 @@ class IncomingPieces:
             async with self._clock.timeout(PATIENCE_S):
                 return await anext(self._pieces)
         except StopAsyncIteration:
-            refuse("its end is missing, or its sender has left")
+            refuse("it is truncated, or the sender disconnected")
         except TimeoutError:
-            raise FusionError(f"its sender has sent nothing for {PATIENCE_S:g} s") from None
+            raise FusionError(f"the sender hasn't sent anything for {PATIENCE_S:g} s") from None
 
 
 def refuse(problem: str) -> NoReturn:

@@ -43,8 +43,8 @@ class _Names:
         if self.known and there not in self.known:
             example = f"{name}=NAME" if name else "NAME"
             self.problems.append(
-                f"there is no {self.noun} {there!r} here; give {self.option} {example}, with one "
-                f"of {', '.join(self.known)}"
+                f"{self.noun} {there!r} doesn't exist here; pass {self.option} {example}, using "
+                f"one of {', '.join(self.known)}"
             )
         return there
 
@@ -75,7 +75,7 @@ class Translation:
         try:
             spec = vm_from_message(order.vm.spec)
         except (FusionError, LookupError, ValueError) as problem:
-            raise InvalidInput(f"the specification of the VM is damaged: {problem}") from None
+            raise InvalidInput(f"the VM specification is damaged: {problem}") from None
         cluster = self._cluster(order.cluster or spec.cluster, order.cluster, problems)
         hosts = [host.spec for host in self.inventory.hosts_of(cluster)]
         known = [*self.catalog.entries, *self.catalog.array_of]
@@ -103,8 +103,8 @@ class Translation:
         )
         if spec.pinned_to and hosts and all(host.name != spec.pinned_to for host in hosts):
             problems.append(
-                f"the VM is pinned to host {spec.pinned_to!r}, which cluster {cluster} does not "
-                "have; give --host NAME, or --host any"
+                f"the VM is pinned to host {spec.pinned_to!r}, which is not in cluster {cluster}; "
+                "pass --host NAME or --host any"
             )
         self._check_processors(order.vm, cluster, hosts, problems)
         if problems:
@@ -119,7 +119,7 @@ class Translation:
         if not wanted and len(known) == 1:
             return next(iter(known))
         names = ", ".join(known)
-        problems.append(f"there is no cluster {name!r} here; give --cluster with one of {names}")
+        problems.append(f"cluster {name!r} doesn't exist here; pass --cluster with one of {names}")
         return name
 
     def _cards(
@@ -173,7 +173,7 @@ class Translation:
         there = [baseline] if baseline else [host.cpu_generation for host in hosts]
         if not any(has_all_of(generation, vm.cpu_generation) for generation in there):
             problems.append(
-                f"the guest may use all instructions of {vm.cpu_generation}, and no host of "
-                f"cluster {cluster} has them; give another --cluster, or export the VM without "
-                "--memory"
+                f"the guest may be using the full {vm.cpu_generation} instruction set, which no "
+                f"host in cluster {cluster} supports; choose another --cluster, or export the VM "
+                "without --memory"
             )

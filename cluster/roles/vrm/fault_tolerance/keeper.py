@@ -88,9 +88,9 @@ class _MemoryLoss(str):
 
 
 # Reasons for which a VM has no standby, as operators read them.
-_RESTARTED = _MemoryLoss.after("it is restarted")
-_STRANDED = "its standby lacked the storage to take over"
-_AFTER_OTHERS = "the VMs of a failed or emptied host get room first"
+_RESTARTED = _MemoryLoss.after("it is being restarted")
+_STRANDED = "its standby couldn't take over without storage"
+_AFTER_OTHERS = "VMs from a lost or evacuated host get capacity first"
 
 #: Longest backoff before the next pair, in heartbeat intervals. The backoff doubles after each pair
 #: that fails sooner than that, since first copies cost the hosts much.
@@ -146,7 +146,9 @@ class PairKeeper:
                 conditions.busy_with(f"VM {pair.vm.name} is getting a standby")
             starved_for_s = self.core.clock.now() - self._starved_since_s.get(pair, -math.inf)
             if starved_for_s <= 2 * self.lease_s:
-                conditions.busy_with(f"VM {pair.vm.name} waits for its storage")  # a polled wait
+                conditions.busy_with(
+                    f"VM {pair.vm.name} is waiting for its storage"
+                )  # a polled wait
 
     # Interface for the other parts of the VRM
 
@@ -312,11 +314,11 @@ class PairKeeper:
     def _why_not_now(self, vm: Vm) -> str:
         """Return an ordinary reason, which needs no event, why ``vm`` cannot get a standby now."""
         if vm.spec.fault_tolerance is None or vm.deleted:
-            return "it needs none"
+            return "it doesn't need one"
         if vm.state is not VmState.RUNNING or vm.host is None:
             return f"it is {vm.state}"
         if vm.operation is not None or not vm.holds.free:
-            return "an operation on it is under way"
+            return "an operation on it is in progress"
         if self._is_to_migrate(vm):
             return "it is migrating"
         if vm.has_lost_volume:
@@ -364,7 +366,7 @@ class PairKeeper:
         """Keep the phase of a pair true while its primary can't report, by the array's epoch."""
         primary, standby = _hosts_of(pair)
         if epoch == pair.epochs.alone:
-            why = f"host {primary.name} lost its standby on {standby.name}, and is isolated"
+            why = f"host {primary.name} lost its standby on {standby.name} and is isolated"
             self._report_unprotected(pair, why)
         elif epoch == pair.epochs.paired and pair.phase in (WAITING, COPYING):
             progress = await self._progress_at(pair, standby)
@@ -414,7 +416,7 @@ class PairKeeper:
         try:
             return await self.agents.client.follow_pair(host, pair)
         except NotFound:  # it never began
-            return agent_pb2.PairProgress(phase=LOST, reason="it did not begin")
+            return agent_pb2.PairProgress(phase=LOST, reason="it didn't start")
         except FusionError:
             return None
 
@@ -463,7 +465,9 @@ class PairKeeper:
                     return False
             case PairOutcome.ANOTHER if epoch == pair.epoch_lost:
                 # The array has granted an earlier ``_take_from_both``, and its answer was lost.
-                await self._take_from_both(pair, primary, "neither of its hosts could continue it")
+                await self._take_from_both(
+                    pair, primary, "neither of its hosts could keep it running"
+                )
             case PairOutcome.ANOTHER:  # a later order has given the VM to a host
                 self._record_end(pair)
             case PairOutcome.PAIR:  # at ``paired``
@@ -504,7 +508,7 @@ class PairKeeper:
         if end_report.standby_failed:
             return end_report.reason
         if standby.withdrawn:
-            return f"host {standby.name} is being taken out of use"
+            return f"host {standby.name} is being taken out of service"
         if vm.has_lost_volume:
             return str(vm.unserved)
         if self._is_to_migrate(vm):
@@ -563,7 +567,7 @@ class PairKeeper:
         if is_primary_lost and await self._has_lost_copy(pair, standby):
             return "both of its hosts were lost"
         if self._is_starved(pair, primary, standby):
-            return "neither host has its storage"
+            return "neither host can reach its storage"
         loss = self._host_losses.get(pair)
         is_primary_given_up = loss is not None and loss.cause is not Cause.STORAGE_LESS
         needs_takeover = is_primary_given_up or _is_down(pair)
@@ -631,7 +635,7 @@ class PairKeeper:
                 self.core.evacuated.drop(vm)
             self._host_losses.pop(pair, None)
             if is_standby_lost:
-                why = f"host {standby.name} was lost as well"
+                why = f"host {standby.name} was also lost"
                 self._report_unprotected(pair, _MemoryLoss.after(why))
                 self._fail_over(pair, standby)
             else:

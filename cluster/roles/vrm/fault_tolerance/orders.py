@@ -50,7 +50,7 @@ class PairOrders:
         """Protect a running VM from now on, at first by a standby on ``host`` if one is given."""
         self._check_settings(vm, settings)
         if vm.spec.fault_tolerance is not None:
-            raise Refused(f"VM {vm.title} is protected already; 'fusion ft list' shows its standby")
+            raise Refused(f"VM {vm.title} is already protected; 'fusion ft list' shows its standby")
         self._check_idle(vm)
         self._choose(vm, host)
         with self.core.store.transaction():
@@ -71,7 +71,7 @@ class PairOrders:
         self._check_settings(vm, settings)
         standby, reason = host, ""
         if vm.spec.fault_tolerance is not None:
-            reason = f"VM {vm.title} is protected already"
+            reason = f"VM {vm.title} is already protected"
         else:
             try:
                 self._check_idle(vm)
@@ -124,7 +124,9 @@ class PairOrders:
         """Let the standby of a VM continue it, after a last checkpoint."""
         pair = self._check_protected(vm)
         if not pair.under_way or pair.phase != PROTECTED:
-            raise Refused(f"VM {vm.title} has no complete standby now; 'fusion ft list' shows why")
+            raise Refused(
+                f"VM {vm.title} doesn't have a fully synced standby; 'fusion ft list' shows why"
+            )
         task = self.core.tasks.open(SWITCH, vm.id, vm.name, request_id)
         self.core.spawn(self._switch(pair, task))
         return task
@@ -139,12 +141,12 @@ class PairOrders:
                 return
             if vm.state in _AT_REST:
                 self.core.outcomes.fail(
-                    task, f"it was {vm.state} meanwhile; it gets a standby once it runs", vm
+                    task, f"it is now {vm.state}; it will get a standby once it is running", vm
                 )
                 return
             self.core.tasks.set_wait_reason(task, pair.reason)
             await pair.changed.wait()
-        self.core.outcomes.fail(task, "its protection was ended before it had a standby", vm)
+        self.core.outcomes.fail(task, "its protection was turned off before it had a standby", vm)
 
     async def _end_when_single(self, vm: Vm, task: Task) -> None:
         while (pair := self.core.pairs.of(vm)) is not None and vm.spec.fault_tolerance is None:
@@ -194,7 +196,7 @@ class PairOrders:
         )
         if not vm.spec.volumes:
             raise InvalidInput(
-                f"VM {vm.title} has no volume, so no array could decide which host has it; attach "
+                f"VM {vm.title} has no volumes, so no array can decide which host owns it; attach "
                 "one first"
             )
 
@@ -211,4 +213,4 @@ class PairOrders:
             raise Refused(why)
         vm.holds.check(vm.title, Hold.CHANGE)
         if vm.operation is not None or vm.state is not VmState.RUNNING:
-            raise Refused(f"an operation on VM {vm.title} is under way; wait for its end")
+            raise Refused(f"an operation on VM {vm.title} is in progress; wait for it to finish")

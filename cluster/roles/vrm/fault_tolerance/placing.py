@@ -42,8 +42,8 @@ class StandbyPlacing:
             raise Refused(
                 blocked_by(
                     ObstacleKind.SETTING,
-                    f"VM {vm.title} has {vm.spec.vcpus} vCPUs, and protected VMs may have "
-                    f"{cluster.protected_vcpus_per_host} on a host of cluster {cluster.name}",
+                    f"VM {vm.title} has {vm.spec.vcpus} vCPUs, but cluster {cluster.name} allows "
+                    f"only {cluster.protected_vcpus_per_host} protected vCPUs per host",
                 )
             )
         full = self._full(vm)
@@ -111,7 +111,7 @@ class StandbyPlacing:
         Rules change, and other VMs move.
         """
         rule = self.planner.broken_by(vm, standby)
-        return f"on {standby.name} it would break {rule}" if rule else ""
+        return f"on {standby.name} it would violate {rule}" if rule else ""
 
     def _choice(self, vm: Vm) -> StandbyChoice:
         """Return the preference among hosts for the standby of ``vm``, as all pairs are now."""
@@ -159,11 +159,13 @@ class StandbyPlacing:
         protected = self._protected(vm, coming)
         most_vms, most_vcpus = cluster.protected_vms_per_host, cluster.protected_vcpus_per_host
         return {
-            hosts[row].name: f"{hosts[row].name} would have {protected.vms[row] + 1} protected VMs "
-            f"with {protected.vcpus[row] + vm.spec.vcpus} vCPUs, and may have {most_vms} with "
-            f"{most_vcpus}"
+            hosts[
+                row
+            ].name: f"{hosts[row].name} would have {protected.vms[row] + 1} protected VMs with "
+            f"{protected.vcpus[row] + vm.spec.vcpus} vCPUs, but the limit is {most_vms} VMs and "
+            f"{most_vcpus} vCPUs"
             for row in places(protected.full(cluster, vm.spec.vcpus)).tolist()
         }
 
 
-_NO_ROOM = LackOfRoom("no other host has room for its standby below the limits of protected VMs")
+_NO_ROOM = LackOfRoom("no other host has room for its standby within the limits on protected VMs")

@@ -26,9 +26,9 @@ _ENDS = {
     (State.NO_STANDBY, State.NO_ACTIVE): "now has a worse problem than a missing standby",
     (State.NO_STANDBY, State.NO_WRITES): "now has a worse problem than a missing standby",
     (State.NO_ACTIVE, State.NO_WRITES): "has an active member again",
-    (State.NO_WRITES, State.REDUNDANT): "takes entries again",
-    (State.NO_WRITES, State.NO_STANDBY): "takes entries again",
-    (State.NO_WRITES, State.NO_ACTIVE): "has lost its active member, too",
+    (State.NO_WRITES, State.REDUNDANT): "is accepting writes again",
+    (State.NO_WRITES, State.NO_STANDBY): "is accepting writes again",
+    (State.NO_WRITES, State.NO_ACTIVE): "has also lost its active member",
 }
 
 #: Heartbeat intervals between two looks at the members.
@@ -56,7 +56,7 @@ class ClusterAlarms:
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         for name, cluster in self._watch.clusters.items():
-            conditions.cannot_skip(f"the members of guest cluster {name} watch each other")
+            conditions.cannot_skip(f"the members of guest cluster {name} are monitoring each other")
             if conditions.unchanged_s < cluster.silence_s + self._every_s:
                 conditions.busy_with(f"a member of guest cluster {name} may take over")
 
@@ -104,7 +104,9 @@ class ClusterAlarms:
             if state is State.NO_ACTIVE:
                 self._emit(Severity.ERROR, state, name, f"has no active member: {roles}")
             elif state is State.NO_WRITES:
-                self._emit(Severity.ERROR, state, name, f"takes no entries: {condition.obstacle}")
+                self._emit(
+                    Severity.ERROR, state, name, f"is not accepting writes: {condition.obstacle}"
+                )
             elif state is State.NO_STANDBY:
                 self._emit(Severity.WARNING, state, name, f"has no standby: {roles}")
         if state in KINDS:

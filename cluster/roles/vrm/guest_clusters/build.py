@@ -28,11 +28,11 @@ def build(core: Core, datacenter: LaunchedDatacenter, network: Network) -> None:
     core.hooks.serving.follow(lambda: core.spawn(alarms.keep_watch()))
     core.hooks.wait_until_serving.answer_with(alarms.wait_until_active)
     # Prometheus gives the label "role" to each process.
-    text = "Members of a guest cluster by role"
+    text = "Guest cluster members by role"
     published.gauge("fusion_guest_cluster_members", text, watch.members, "guest_cluster", "state")
-    text = "1 while a guest cluster takes no entries, although a member is active"
+    text = "1 while a guest cluster has an active member but is not accepting writes"
     published.gauge("fusion_guest_cluster_no_writes", text, watch.without_writes, "guest_cluster")
-    text = "Takeovers, also planned ones; in mode together, evictions"
+    text = "Takeovers, including planned ones; in 'together' mode, evictions"
     published.counter("fusion_guest_cluster_takeovers", text, watch.takeovers, "guest_cluster")
-    text = "1 while the members of a guest cluster may still be booting for the first time"
+    text = "1 while a guest cluster's members may still be on their first boot"
     published.gauge("fusion_guest_cluster_forming", text, alarms.forming, "guest_cluster")

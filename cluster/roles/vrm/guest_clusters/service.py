@@ -53,7 +53,9 @@ class GuestClustersService(GuestClustersServicer):
         name = _successor(before, request.to)
         vm = self._core.inventory.vm_named(name)
         if vm is None or not before.hosts.get(name):
-            raise Refused(f"{name} is on no host; 'fusion guest-cluster list' shows the members")
+            raise Refused(
+                f"{name} is not on any host; 'fusion guest-cluster list' shows the members"
+            )
         order = pb.TakeOverMemberRequest(vm_number=vm.number, takeovers=before.takeovers)
         try:
             await self._hosts[before.hosts[name]].TakeOver(order, timeout=SWITCH_S)
@@ -72,8 +74,8 @@ class GuestClustersService(GuestClustersServicer):
     def _find(self, name: str) -> GuestClusterSpec:
         known = self._watch.clusters
         if name not in known:
-            hint = suggestion(name, known, "'fusion guest-cluster list' shows all")
-            raise NotFound(f"there is no guest cluster {name!r}; {hint}")
+            hint = suggestion(name, known, "'fusion guest-cluster list' shows all guest clusters")
+            raise NotFound(f"guest cluster {name!r} not found; {hint}")
         return known[name]
 
 
@@ -87,13 +89,15 @@ def _successor(condition: Condition, wanted: str) -> str:
         raise Refused(
             blocked_by(
                 ObstacleKind.SETTING,
-                f"all members of {cluster.name} serve together, so there is no standby",
+                f"all members of {cluster.name} are active, so there is no standby",
             )
         )
     if wanted and wanted not in standbys:
         raise Refused(f"{wanted} is {condition.roles[wanted]}, and only a standby can take over")
     if not standbys:
-        raise Refused(f"guest cluster {cluster.name} has no standby now; start a member, or wait")
+        raise Refused(
+            f"guest cluster {cluster.name} currently has no standby; start a member, or wait"
+        )
     last = max(map(cluster.vms.index, condition.having(Role.ACTIVE)), default=-1)
     return wanted or next((vm for vm in standbys if cluster.vms.index(vm) > last), standbys[0])
 

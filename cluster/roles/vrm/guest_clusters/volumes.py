@@ -30,7 +30,7 @@ class ClusterVolumes:
                 if members:
                     await self.volumes.provide(cluster.name, cluster.volume, members)
             except FusionError as refusal:
-                reason = f"it lacks the volume of guest cluster {cluster.name}: {refusal}"
+                reason = f"it is missing the volume of guest cluster {cluster.name}: {refusal}"
                 refusals |= {vm.number: reason for vm in members}
         return refusals
 
@@ -42,6 +42,6 @@ class ClusterVolumes:
         for task in self.core.tasks.under_way():
             if (task.kind, task.entity) == (DEPLOY, vm.group):
                 raise Refused(
-                    f"VM {vm.title} has yet to get the volume of guest cluster {cluster.name}; "
+                    f"VM {vm.title} doesn't have the volume of guest cluster {cluster.name} yet; "
                     f"wait for task {task.id} ({task.kind})"
                 )

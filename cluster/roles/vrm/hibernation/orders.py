@@ -64,15 +64,16 @@ class Hibernation:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DEVICE,
-                    f"VM {vm.title} uses the GPU {vm.spec.gpu} of its host, whose memory cannot be "
-                    "stored; shut the VM down instead",
+                    f"VM {vm.title} uses its host's {vm.spec.gpu} GPU, and GPU memory can't be "
+                    "saved; shut the VM down instead",
                 )
             )
         if not vm.spec.volumes:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,
-                    f"VM {vm.title} has no volume, so no array keeps its memory; stop it",
+                    f"VM {vm.title} has no volumes, so there is no array to save its memory to; "
+                    "stop it instead",
                 )
             )
         vm.holds.check(vm.title, Hold.CHANGE)
@@ -97,7 +98,7 @@ class Hibernation:
         found = self._find_host(vm, only_on) if self.resync.over else None
         reason = ""
         if not isinstance(found, Host):
-            reason = waits_for(found) if found else "waits until all hosts have reported"
+            reason = waits_for(found) if found else "waiting for all hosts to report"
         with self.core.store.transaction():
             task = self.core.tasks.open(
                 WAKE, vm.id, vm.name, request_id, waits_for=reason, mode=name_of(only_on)
@@ -154,7 +155,7 @@ class Hibernation:
         """Raise ``Refused`` if ``vm`` cannot wake on ``host`` now."""
         why = self._admission.refuse([vm]).get(vm.number) or self.placer.why_not_on(vm, host)
         if not why and host.name in self._lacking(vm):
-            why = f"the CPUs of {host.name} may lack instructions that the VM uses"
+            why = f"{host.name}'s CPUs may not support instructions that the VM uses"
         if why:
             raise Refused(caused_by(f"VM {vm.title} stays hibernated: {why}", why))
 
@@ -244,7 +245,7 @@ class Hibernation:
         """Continue an order that a restart of the VRM interrupted."""
         order = self.orders.of_task(task)
         if order is None:
-            self.core.tasks.fail(task, "the VRM was restarted before it began")
+            self.core.tasks.fail(task, "the VRM was restarted before the task started")
             return
         order.vm.holds.take(task, Hold.PLACE)
         if order.outcome == WAITING:

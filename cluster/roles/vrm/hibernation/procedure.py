@@ -187,7 +187,10 @@ class ImageProcedure:
                 await self.core.clock.sleep(self.core.interval_s)
                 continue
             if reply.granted:
-                why = f"host {order.place.name} was lost before the array had its memory"
+                why = (
+                    f"host {order.place.name} was lost before the VM's memory was saved to the "
+                    "array"
+                )
                 return _Outcome(_End.LOST, barring, why)
             if reply.epoch == order.epoch_after:
                 return _Outcome(_End.IN_IMAGE, reply.epoch)
@@ -199,7 +202,7 @@ class ImageProcedure:
         The array may have given the VM to the host of an earlier wake, which had been judged dead.
         Then the order ends there, and the guest keeps its memory.
         """
-        reason = f"host {order.place.name} was lost before it had the VM"
+        reason = f"host {order.place.name} was lost before it had loaded the VM"
         while not order.host_lost:
             progress = await self._follow(order)
             if progress is None:
@@ -222,7 +225,9 @@ class ImageProcedure:
             if not earlier.host_lost:
                 order.host, order.incarnation = earlier.host, earlier.incarnation
                 return _Outcome(_End.ON_HOST, epoch)
-        return _Outcome(_End.LOST, order.epoch_after, f"{reason}; its image was given to a host")
+        return _Outcome(
+            _End.LOST, order.epoch_after, f"{reason}; its image had been handed to a host"
+        )
 
     async def _follow(self, order: ImageOrder) -> pb.ImageOrderProgress | None:
         """Return the progress of an order, ``None`` if its host does not answer.
@@ -237,7 +242,7 @@ class ImageProcedure:
         try:
             progress = await self.agents.follow(order)
         except NotFound:
-            why = f"host {order.place.name} did not begin"
+            why = f"host {order.place.name} didn't start the operation"
             return pb.ImageOrderProgress(outcome=pb.IMAGE_ORDER_OUTCOME_FAILED, reason=why)
         except AgentUnavailable:
             return None
@@ -288,7 +293,7 @@ class ImageProcedure:
         self.copies.mark(host, vm)  # reports that are under way may still have it
         self.orders.end(order, HIBERNATED)
         self.core.tasks.succeed(order.task)
-        self._emit(order, Severity.INFO, f"VM {vm.title} is hibernated; it was on {host.name}")
+        self._emit(order, Severity.INFO, f"VM {vm.title} hibernated; it was on {host.name}")
 
     def _put_on_host(self, order: ImageOrder, outcome: _Outcome) -> None:
         vm, host = order.vm, order.place
@@ -296,7 +301,7 @@ class ImageProcedure:
             self.core.inventory.vm_states.wake(vm, host, outcome.epoch)
             self.orders.end(order, AWAKE)
             self.core.tasks.succeed(order.task)
-            self._emit(order, Severity.INFO, f"VM {vm.title} is awake on {host.name}")
+            self._emit(order, Severity.INFO, f"VM {vm.title} woke up on {host.name}")
         else:
             if outcome.epoch != vm.epoch:
                 self.core.inventory.assignments.hand_over(vm, host, outcome.epoch)
@@ -307,11 +312,11 @@ class ImageProcedure:
         """End an order that did not succeed, or was cancelled."""
         title, did = order.vm.title, "wake" if order.wakes else "hibernate"
         if order.vm.awaits_resume:  # no host has failed
-            reason = "the datacenter ended before that was complete"
+            reason = "the datacenter stopped before the operation finished"
         if order.task.mode == CANCELLING:
             self.orders.end(order, CANCELLED)
             self.core.tasks.end_cancelled(order.task)
-            self._emit(order, Severity.INFO, f"VM {title} does not {did}: that was cancelled")
+            self._emit(order, Severity.INFO, f"VM {title} did not {did}: the task was cancelled")
         else:
             self.orders.end(order, FAILED, reason)
             self.core.tasks.fail(order.task, reason)

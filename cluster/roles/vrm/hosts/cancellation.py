@@ -14,7 +14,7 @@ from cluster.runtime.interruption import Interruption
 from fusion.errors import FusionError
 
 #: Reason for which a cancelled task has not ended yet.
-ENDING = "it was cancelled; its migrations are being ended"
+ENDING = "it was cancelled; its migrations are being stopped"
 
 
 class GroupCancelled(FusionError):

@@ -43,11 +43,11 @@ _STEP = {
 }
 
 _WAY_OUT = {
-    HostAction.POWER_ON: "it has power; reboot it to restart it",
-    HostAction.POWER_OFF: "it is off already",
+    HostAction.POWER_ON: "it is already on; to restart it, reboot it",
+    HostAction.POWER_OFF: "it is already off",
     HostAction.REBOOT: "power it on",
-    HostAction.ENTER_MAINTENANCE: "only a normal host can be taken out of use",
-    HostAction.EXIT_MAINTENANCE: "only a host that is in maintenance can leave it",
+    HostAction.ENTER_MAINTENANCE: "only a host in the normal state can enter maintenance",
+    HostAction.EXIT_MAINTENANCE: "it is not in maintenance",
 }
 
 
@@ -79,8 +79,7 @@ class HostChecks:
             return
         if action is HostAction.ENTER_MAINTENANCE and vms is VmsOfHost.ABANDON:
             raise InvalidInput(
-                "vms: VMs are not abandoned for maintenance; have them shut down, or power the "
-                "host off"
+                "vms: VMs can't be abandoned for maintenance; shut them down, or power the host off"
             )
         self.check_vms(host, vms)
         self.check_management(host, vms)
@@ -95,7 +94,7 @@ class HostChecks:
         if why := why_only_vrm(self.core.inventory, host):
             raise Refused(why)
         if why := why_no_takeover(self.core.inventory, host):
-            raise Refused(f"host {host.name} has a VM of the VRM, and {why}; try again later")
+            raise Refused(f"host {host.name} is running a VRM VM, and {why}; try again later")
 
     def _runs_own_vms(self, host: Host) -> bool:
         return any(vm.host is host for vm in self.core.inventory.own_vms.of(host))
@@ -108,8 +107,8 @@ class HostChecks:
         if vms is VmsOfHost.REFUSE:
             if held:
                 raise Refused(
-                    f"host {host.name} holds VMs ({_named(held)}); stop them first, or have them "
-                    "shut down with --shut-down, or moved with --migrate"
+                    f"host {host.name} still has VMs ({_named(held)}); stop them first, or use "
+                    "--shut-down to shut them down or --migrate to move them"
                 )
             raise Refused(
                 f"VMs are on their way to host {host.name} ({_named(coming)}); wait for them, or "
@@ -118,8 +117,8 @@ class HostChecks:
         if host.state in _AWAY and held:
             done = "migrated" if vms.migrates else "shut down"
             raise Refused(
-                f"host {host.name} is {host.state}, so its VMs ({_named(held)}) cannot be {done}; "
-                f"cut its power ('fusion host off {host.name} --force'), or wait until it reports"
+                f"host {host.name} is {host.state}, so its VMs ({_named(held)}) can't be {done}; "
+                f"force it off ('fusion host off {host.name} --force'), or wait until it responds"
             )
 
     def spares(self, cluster: ClusterSpec) -> int:
@@ -167,12 +166,12 @@ class HostChecks:
             raise Refused(
                 blocked_by(
                     ObstacleKind.QUORUM,
-                    f"cluster {host.spec.cluster} needs the vote of host {host.name} to keep its "
-                    "quorum after a failure",
+                    f"cluster {host.spec.cluster} needs host {host.name}'s vote to keep quorum "
+                    "after a failure",
                 )
             )
         if host in self.awaited.hosts():
-            raise Refused(f"host {host.name} is about to get VMs that no other host could take")
+            raise Refused(f"host {host.name} is about to receive VMs that no other host could take")
         self.admission.check_without(host, counts_memory=True)
 
     def check_unneeded(self, host: Host) -> None:
@@ -181,7 +180,7 @@ class HostChecks:
             if not host.reachable:
                 raise Refused(f"it is {host.state}")
             if self.restarts.waiting_in(host.spec.cluster):
-                raise Refused("VMs wait for a host after a failure")
+                raise Refused("VMs are waiting for a host after a failure")
             self.check_spare(host)
             self.check_vms(host, VmsOfHost.REFUSE)
         except Refused as reason:

@@ -69,7 +69,7 @@ class Evacuation:
             site = self.core.inventory.datacenter
             unknowns = unknowns_of_refusal({host.name}, site, lacks_room=is_lack_of_room(why))
             text = "; ".join((why, *unknown_sentences(unknowns)))
-            raise Refused(caused_by(f"host {host.name} cannot be emptied: {text}", why))
+            raise Refused(caused_by(f"host {host.name} can't be evacuated: {text}", why))
 
     def _plan(
         self, host: Host, vms: Sequence[Vm], failed: Collection[str] = ()
@@ -112,7 +112,7 @@ class Evacuation:
             for migration in self._requested(host, task):
                 self.migration.give_way(migration)
             progress = self._progress(host, task)
-            raise FusionError(f"host {host.name} stays in use: {reason}; {progress}") from None
+            raise FusionError(f"host {host.name} stays in service: {reason}; {progress}") from None
 
     async def bring_back(self, host: Host, task: Task) -> tuple[str, bool]:
         """Move the VMs that had to leave ``host`` back; return a summary, and whether all are back.
@@ -126,14 +126,12 @@ class Evacuation:
         except GroupAborted as reason:
             for migration in self._returning(host, had_left):
                 self.migration.give_way(migration)
-            result = f"the return of its VMs was ended: {reason}", False
+            result = f"moving its VMs back was stopped: {reason}", False
         except GroupCancelled:
             await self.cancellation.end_migrations(self._returning(host, had_left))
             back = sum(vm.number in had_left for vm in self.core.inventory.workloads_on(host))
             self.core.evacuated.forget(host)
-            raise GroupCancelled(
-                f"{back} of the {len(had_left)} VMs that had left are back"
-            ) from None
+            raise GroupCancelled(f"{back} of the {len(had_left)} evacuated VMs are back") from None
         self.core.evacuated.forget(host)
         return result
 
@@ -155,7 +153,9 @@ class Evacuation:
         stay = {vm.name: stay[vm.name] for vm in away if vm.name in stay and vm.host is not host}
         back = len(away) - len(stay)
         summary = (
-            f"{back} of the {len(away)} VMs that had left are back" if away else "no VM had left"
+            f"{back} of the {len(away)} evacuated VMs are back"
+            if away
+            else "no VMs had been moved off it"
         )
         if stay:
             summary += f"; still on other hosts: {_with_reasons(stay)}"
@@ -175,7 +175,7 @@ class Evacuation:
                 attempts += 1
             if attempts == ATTEMPTS:
                 why = why_not_empty(host.name, stay)
-                raise FusionError(caused_by(f"host {host.name} still holds VMs: {why}", why))
+                raise FusionError(caused_by(f"host {host.name} still has VMs: {why}", why))
             await self._settle(host)
 
     async def _attempt(self, host: Host, task: Task) -> tuple[dict[str, str], bool]:
@@ -219,9 +219,9 @@ class Evacuation:
         moved = [each for each in self._requested(host, task) if each.state == MOVED]
         stay = len(self.core.inventory.workloads_on(host))
         if not moved:
-            return f"none of its VMs had left, {stay} are on it"
+            return f"none of its VMs had moved, {stay} still on it"
         left = _with_reasons({each.vm.name: f"to {each.target.name}" for each in moved})
-        return f"{len(moved)} of its VMs had left by then, {stay} are on it; gone: {left}"
+        return f"{len(moved)} of its VMs had already moved, {stay} still on it; moved: {left}"
 
     async def _settle(self, host: Host) -> None:
         """Wait until temporary obstacles to migrations are over."""

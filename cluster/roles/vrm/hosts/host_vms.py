@@ -79,7 +79,7 @@ class HostVms:
         until_s = clock.now() + boot_s + BOOT_INTERVALS * interval_s
         while vms := self.missing(host):
             if clock.now() >= until_s or host.state is HostState.FAULTY:
-                return f"its own VMs do not run ({some_of([vm.name for vm in vms])})"
+                return f"VMs that belong to it are not running ({some_of([vm.name for vm in vms])})"
             with suppress(TimeoutError):
                 async with clock.timeout(interval_s):
                     await asyncio.shield(vms[0].next_settled())
@@ -109,5 +109,8 @@ class HostVms:
         refusal = await self.starts.carry_out(start)
         self._starting.discard(vm)
         if refusal and self._is_due(vm):
-            text = f"VM {vm.title} should return with host {host.name}, but stays off: {refusal}"
+            text = (
+                f"VM {vm.title} should have started with host {host.name}, but is still off: "
+                f"{refusal}"
+            )
             core.events.emit_about(vm, Severity.ERROR, START, text)

@@ -58,7 +58,7 @@ class LossTolerance:
         self._masks: dict[tuple[object, ...], Mask] = {}
 
     def publish(self) -> None:
-        text = "1 if HA could restart all VMs with HA after the loss of any one host, and else 0"
+        text = "1 if HA could restart every HA VM after the loss of any one host, otherwise 0"
         self.core.published.gauge("fusion_vrm_tolerates_host_loss", text, self._read, "cluster")
         self.core.published.show(self)
 

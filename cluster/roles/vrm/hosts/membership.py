@@ -53,25 +53,25 @@ class HostMembership:
             raise Refused(
                 blocked_by(
                     ObstacleKind.NO_HOST,
-                    f"{name} is the last host of cluster {cluster.name}; add another first",
+                    f"{name} is the last host in cluster {cluster.name}; add another first",
                 )
             )
         is_dead = host.state in (HostState.FAULTY, HostState.POWERED_OFF) and not host.standby
         if not (host.maintenance or is_dead):
             remedy = (
-                f"take it out of use with 'fusion host maintenance enter {name}'"
+                f"take it out of service with 'fusion host maintenance enter {name}'"
                 if host.reachable
-                else "power it on, and put it in maintenance"
+                else "power it on and put it in maintenance"
                 if host.standby
-                else f"cut its power with 'fusion host off {name} --force'"
+                else f"force it off with 'fusion host off {name} --force'"
             )
             raise Refused(f"host {name} is not in maintenance; {remedy}")
         if others < cluster.power.least_hosts:
             raise Refused(
                 blocked_by(
                     ObstacleKind.SETTING,
-                    f"power management keeps {cluster.power.least_hosts} hosts of cluster "
-                    f"{cluster.name} on; lower that number first",
+                    f"power management keeps {cluster.power.least_hosts} hosts powered on in "
+                    f"cluster {cluster.name}; lower that number first",
                 )
             )
         for vm in inventory.own_vms.of(host):  # they are deleted with it
@@ -88,15 +88,15 @@ class HostMembership:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,
-                    f"the local datastores of host {name} have volumes ({some_of(volumes)}); move "
+                    f"host {name} has volumes on its local datastores ({some_of(volumes)}); move "
                     "or delete them first",
                 )
             )
         self._check_rules(host)
         if not self.admission.resync.over:
             raise Refused(
-                f"host {name} cannot be removed yet: the free capacity is unknown until all hosts "
-                "have reported to the VRM; try again then"
+                f"host {name} can't be removed yet: the free capacity is unknown; try again once "
+                "all hosts have reported to the VRM"
             )
         self.admission.check_without(host)
 
@@ -138,7 +138,7 @@ class HostMembership:
             try:
                 await self.power.change_hosts(changes_of(self.core.inventory.datacenter))
             except FusionError as error:
-                log.warning("power control has not taken the hosts", reason=str(error))
+                log.warning("power control didn't accept the hosts", reason=str(error))
                 await self.core.clock.sleep(self.core.interval_s)
             else:
                 return

@@ -150,7 +150,7 @@ class HostOperations:
         for host, busy in self._under_way.items():
             if host.name == name:
                 raise Refused(
-                    f"host {name} is busy with task {busy.id} ({busy.kind}); wait for its end"
+                    f"host {name} is busy with task {busy.id} ({busy.kind}); wait for it to finish"
                 )
 
     async def notice_loss(self, host: Host) -> None:
@@ -169,7 +169,7 @@ class HostOperations:
         cuts_power = action in (HostAction.POWER_OFF, HostAction.REBOOT)
         if cuts_power and task.mode == CANCELLING and _is_off(host):  # with the whole datacenter
             self.core.inventory.host_states.set_switched_off(host, off=False)
-            self._end(host, task, TaskStatus.CANCELLED, f"host {host.name} is in use")
+            self._end(host, task, TaskStatus.CANCELLED, f"host {host.name} is in service")
         else:
             self._begin(host, action, task)
 
@@ -214,7 +214,7 @@ class HostOperations:
             self._exit_maintenance(host)
             if task.mode not in (BRING_BACK, CANCELLING) and not self.own_vms.missing(host):
                 self.core.evacuated.forget(host)
-                self._end(host, task, TaskStatus.SUCCEEDED, f"host {host.name} is in use again")
+                self._end(host, task, TaskStatus.SUCCEEDED, f"host {host.name} is back in service")
                 return
         self._under_way[host] = task
         self.core.spawn(self._execute(host, action, task))
@@ -242,7 +242,9 @@ class HostOperations:
                     await self._remove(host, task)
                     result = f"was removed from cluster {host.spec.cluster}"
         except GroupCancelled as how_far:
-            self._end(host, task, TaskStatus.CANCELLED, f"host {host.name} is in use; {how_far}")
+            self._end(
+                host, task, TaskStatus.CANCELLED, f"host {host.name} is in service; {how_far}"
+            )
         except FusionError as error:
             interrupted = self._under_way.get(host) is not task
             status = TaskStatus.CANCELLED if interrupted else TaskStatus.FAILED
@@ -264,8 +266,9 @@ class HostOperations:
         assert cluster.quorum is not None
         hosts = len(self.core.inventory.hosts_of(cluster.name))
         return (
-            f"it waits for the quorum of cluster {cluster.name}, and takes VMs once "
-            f"{least_hosts(cluster.quorum, hosts)} of the {hosts} hosts are on and reach each other"
+            f"it is waiting for quorum in cluster {cluster.name}, and will accept VMs once "
+            f"{least_hosts(cluster.quorum, hosts)} of the {hosts} hosts are on and can reach each "
+            "other"
         )
 
     async def _get_vms_back(self, host: Host, task: Task) -> tuple[str, bool]:
@@ -276,7 +279,7 @@ class HostOperations:
             summary, are_back = await self.evacuation.bring_back(host, task)
         else:
             self.core.evacuated.forget(host)
-        clauses = filter(None, ("is in use again", missing, summary))
+        clauses = filter(None, ("is back in service", missing, summary))
         return "; ".join(clauses), are_back and not missing
 
     async def _install(self, host: Host, task: Task) -> None:
@@ -302,7 +305,7 @@ class HostOperations:
 
     async def _power_on(self, host: Host) -> None:
         if host.switched_off:  # by a later request, and the VRM has restarted since
-            raise FusionError(f"host {host.name} was switched off")
+            raise FusionError(f"host {host.name} was powered off")
         why_not = await self.host_power.power_on(host)
         if why_not:
             self.restarts.retry_now()  # VMs that waited for it may get another host
@@ -360,9 +363,7 @@ class HostOperations:
         try:
             await self._vacate(host, vms, task)
             if not await self.host_power.wait_until_ready(host):
-                raise FusionError(
-                    f"host {host.name} stopped responding; power it on, and try again"
-                )
+                raise FusionError(f"host {host.name} stopped responding; power it on and try again")
             await self.own_vms.stop_all(host, task)  # if the host was silent until now
         except FusionError:
             self._exit_maintenance(host)

@@ -44,7 +44,7 @@ class PlannedWork:
             if isinstance(work, Migration):
                 self.migration.give_way(work)
             elif task := self.hosts.task_of(work):
-                self.hosts.abort(task, f"VMs wait for a restart, and need the room ({names})")
+                self.hosts.abort(task, f"VMs waiting for a restart need the capacity ({names})")
 
     def _in_the_way(self, vms: Sequence[Vm]) -> list[_Work]:
         """Return the work to end. Evacuations are spared first, then the oldest migrations."""

@@ -51,11 +51,11 @@ class VmShutdown:
                 await self._wait_for_other_hosts(host, task)
         except GroupAborted as reason:
             done = f"{len(asked)} of its VMs are shutting down or off"
-            raise FusionError(f"host {host.name} stays in use: {reason}; {done}") from None
+            raise FusionError(f"host {host.name} stays in service: {reason}; {done}") from None
         except GroupCancelled:
             run_on = sum(vm not in asked for vm in self.core.inventory.workloads_on(host))
             raise GroupCancelled(
-                f"{len(asked)} of its VMs are shutting down or off; {run_on} keep running"
+                f"{len(asked)} of its VMs are shutting down or off; {run_on} still running"
             ) from None
         finally:
             self._emptying.remove(host)
@@ -124,5 +124,5 @@ class VmShutdown:
             others = (it for it in self._emptying if it is not host and it.reachable)
             if not any(needs_host(vm) for other in others for vm in inventory.workloads_on(other)):
                 break
-            self.core.tasks.set_wait_reason(task, "guests on other hosts shut down")
+            self.core.tasks.set_wait_reason(task, "guests on other hosts are shutting down")
         self.core.tasks.set_wait_reason(task, "")

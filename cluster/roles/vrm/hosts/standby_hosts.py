@@ -88,7 +88,7 @@ class StandbyHosts:
     def bring_reserve(self, vm: Vm, hosts: Sequence[Host]) -> None:
         """Request ``hosts``, without which ``vm`` leaves too little room for failures."""
         for host in hosts:
-            self._bring(host, [vm], "its cluster has to keep failover capacity")
+            self._bring(host, [vm], "its cluster needs the failover capacity")
 
     def _request_of(self, vm: Vm, among: Bools | None) -> PlacementRequest:
         """Return what ``vm`` needs. A mask of hosts takes account of its rules already."""
@@ -122,7 +122,7 @@ class StandbyHosts:
         return host.spec.boot_s if host.state is HostState.BOOTING else np.inf
 
     def _bring(
-        self, host: Host, vms: Sequence[Vm], why: str = "no host in use has room"
+        self, host: Host, vms: Sequence[Vm], why: str = "no active host has room"
     ) -> Task | None:
         """Return the task after which ``host`` can take ``vms``."""
         task = self.operations.task_of(host)
@@ -140,7 +140,7 @@ class StandbyHosts:
             host,
             Severity.INFO,
             "host.requested",
-            f"host {host.name} is switched on for VM {vms[0].title}{more}: {why}",
+            f"powering on host {host.name} for VM {vms[0].title}{more}: {why}",
             task=task,
         )
         return task

@@ -31,7 +31,7 @@ def why_only_vrm(inventory: Inventory, host: Host) -> str:
         f"the VRM runs only in {own[0].name}, which stops with host {host.name}, so management "
         f"would be down; {remedy}, or accept the outage with --shut-down on this host alone"
     )
-    return with_brief(blocked_by(ObstacleKind.SETTING, text), "has the only VRM", remedy)
+    return with_brief(blocked_by(ObstacleKind.SETTING, text), "runs the only VRM", remedy)
 
 
 def why_no_takeover(inventory: Inventory, host: Host) -> str:

@@ -41,7 +41,7 @@ class CardOrders:
     ) -> Task:
         """Add ``card`` to those of ``vm``. Raises ``InvalidInput`` and ``Refused``."""
         if not (card.network or card.port_group or self._switch):
-            raise InvalidInput("nic: name the network of the card, for example production")
+            raise InvalidInput("nic: specify the NIC's network, for example production")
         if card.network:
             self._check_network(vm, card.network)
         cards = self._cards(vm)
@@ -66,9 +66,9 @@ class CardOrders:
         known |= {group: f"--port-group {group}" for group in groups if group != GATEWAY}
         close = name if name in known else closest(name, known)
         hint = (
-            f"did you mean {known[close]}?" if close else f"there is: {', '.join(known.values())}"
+            f"did you mean {known[close]}?" if close else f"available: {', '.join(known.values())}"
         )
-        raise InvalidInput(f"nic: no host has a network {name!r}; {hint}")
+        raise InvalidInput(f"nic: network {name!r} not found on any host; {hint}")
 
     def detach(self, vm: Vm, name: str, request_id: str, *, at_restart: bool = False) -> Task:
         """Remove the card ``name``, which is its port, network or port group, from ``vm``.
@@ -84,12 +84,12 @@ class CardOrders:
         ]
         if not found:
             there = ", ".join(ports.values()) or "none"
-            raise NotFound(f"nic: VM {vm.title} has no network card {name!r}; it has {there}")
+            raise NotFound(f"nic: VM {vm.title} has no NIC {name!r}; it has {there}")
         if len(cards) == 1 and self._switch:
             port = ports[found[0]]
             raise Refused(
-                f"nic: {port} is the only network card of VM {vm.title}; close its port with "
-                f"'fusion net port down {port}'"
+                f"nic: {port} is the only NIC on VM {vm.title}; close its port with 'fusion net "
+                f"port down {port}'"
             )
         del cards[found[-1]]
         return self._replace(vm, cards, request_id, at_restart=at_restart)

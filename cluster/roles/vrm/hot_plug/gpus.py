@@ -36,16 +36,16 @@ class GpuOrders:
     def attach(self, vm: Vm, order: pb.AttachGpuOrder) -> Task:
         """Give ``vm`` a GPU. Raises ``InvalidInput``, and ``Refused`` if all are in use."""
         if not order.gpu:
-            raise InvalidInput("gpu: name its model, for example a40")
+            raise InvalidInput("gpu: specify the model, for example a40")
         has = self._configuration.spec_after_restart(vm).gpu
         if has:
-            raise Refused(f"gpu: VM {vm.title} has a GPU {has} already; detach that first")
+            raise Refused(f"gpu: VM {vm.title} already has a GPU ({has}); detach it first")
         if vm.spec.cluster not in listed(host.spec for host in self._with_gpus):
             raise Refused(
                 blocked_by(
                     ObstacleKind.DEVICE,
-                    f"gpu: no host of cluster {vm.spec.cluster} has GPUs; state them under gpus "
-                    "of the hosts in the datacenter file",
+                    f"gpu: no host in cluster {vm.spec.cluster} has GPUs; add them under the "
+                    "hosts' gpus key in the datacenter file",
                 )
             )
         if not order.shared:
@@ -60,7 +60,7 @@ class GpuOrders:
     def detach(self, vm: Vm, request_id: str) -> Task:
         """Take the GPU from ``vm``. Raises ``Refused`` if it has none."""
         if not self._configuration.spec_after_restart(vm).gpu:
-            raise Refused(f"gpu: VM {vm.title} has none")
+            raise Refused(f"gpu: VM {vm.title} doesn't have a GPU")
         return self._configuration.reconfigure(vm, common_pb2.VmSpec(), _MASK, request_id)
 
     def in_use(self) -> list[GpusInUse]:
@@ -95,7 +95,7 @@ class GpuOrders:
             users = [vm.name for vm in there if vm.spec.passthrough_gpu == model]
             raise Refused(
                 LackOfRoom(
-                    f"gpu: all GPUs {model} of cluster {vm.spec.cluster} are in use by "
+                    f"gpu: all {model} GPUs in cluster {vm.spec.cluster} are in use by "
                     f"{', '.join(users)}; detach one first, or attach a shared one"
                 )
             )

@@ -50,7 +50,7 @@ class AutoScaler:
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         if self._vms:
-            conditions.cannot_skip(f"VM {self._vms[0].name} is scaled by its load")
+            conditions.cannot_skip(f"VM {self._vms[0].name} auto-scales with its load")
 
     async def run(self) -> None:
         """Follow the loads until cancelled."""
@@ -102,17 +102,19 @@ class AutoScaler:
                 self._emit(self._vms[row], Severity.INFO, text)
 
     def _request(self, vm: Vm, vcpus: int, used: float) -> None:
-        load = f"its guest keeps {used:.1f} of {vm.spec.vcpus} vCPUs busy"
+        load = f"its guest is using {used:.1f} of {vm.spec.vcpus} vCPUs"
         try:
             self._configuration.scale(vm, vcpus)
         except FusionError as refusal:
             why = str(refusal)
             if self._refused.get(vm.number) != why:
                 self._refused[vm.number] = why
-                self._emit(vm, Severity.WARNING, f"cannot have {vcpus} vCPUs, though {load}: {why}")
+                self._emit(
+                    vm, Severity.WARNING, f"can't scale to {vcpus} vCPUs, although {load}: {why}"
+                )
             return
         self._refused.pop(vm.number, None)
-        self._emit(vm, Severity.INFO, f"gets {vcpus} vCPU{'s' * (vcpus > 1)}: {load}")
+        self._emit(vm, Severity.INFO, f"is scaling to {vcpus} vCPU{'s' * (vcpus > 1)}: {load}")
 
     def _emit(self, vm: Vm, severity: Severity, text: str) -> None:
         self._core.events.emit_about(vm, severity, SCALING, f"VM {vm.title} {text}")

@@ -16,7 +16,8 @@ def check_definition(text: str) -> None:
     size_bytes = len(text.encode())
     if size_bytes > MOST_BYTES:
         raise InvalidInput(
-            f"definition: has {size_bytes} bytes, more than {format_size(MOST_BYTES)}; shorten it"
+            f"definition: {size_bytes} bytes is over the limit of {format_size(MOST_BYTES)}; "
+            "shorten it"
         )
 
 

@@ -39,7 +39,7 @@ class DiskUse:
             check_lengths(len(rows.vm_number), from_message(rows.figures, 2)[0])
             check_lengths(len(rows.vm_number), rows.index or rows.vm_number)
         except ValueError:
-            raise InvalidInput("disks: the columns are not of one length") from None
+            raise InvalidInput("disks: the columns differ in length") from None
         self._reports.pop(rows.process, None)
         if rows.vm_number:
             self._reports[rows.process] = rows

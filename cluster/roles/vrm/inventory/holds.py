@@ -56,7 +56,10 @@ class VmHolds:
             raise Refused(f"VM {vm} {self._barred}")
         task = self.holder(hold)
         if task is not None:
-            raise Refused(f"VM {vm} is busy with task {task.id} ({task.kind}); wait, or cancel it")
+            raise Refused(
+                f"VM {vm} is busy with task {task.id} ({task.kind}); wait for it to finish, or "
+                "cancel it"
+            )
 
     def bar(self, reason: str) -> None:
         """Refuse all operations; ``reason`` ends a sentence that begins with the VM."""

@@ -176,7 +176,7 @@ class Inventory:
         Raises ``InvalidInput`` and ``NotFound``.
         """
         if not name and len(self.clusters) > 1:
-            raise InvalidInput(f"cluster: name one of {', '.join(self.clusters)}")
+            raise InvalidInput(f"cluster: specify one of {', '.join(self.clusters)}")
         return self.cluster(name or next(iter(self.clusters)))
 
     def vm(self, name_or_id: str) -> Vm:
@@ -232,5 +232,5 @@ class Inventory:
 
 
 def _no_such(noun: str, name: str, known: Iterable[str], command: str) -> NotFound:
-    hint = suggestion(name, known, f"'{command}' shows all")
-    return NotFound(f"there is no {noun} {name!r}; {hint}")
+    hint = suggestion(name, known, f"'{command}' shows all {noun}s")
+    return NotFound(f"{noun} {name!r} not found; {hint}")

@@ -20,7 +20,7 @@ CANCELLED = "cancelled"
 KIND = "vm.migrate"
 
 #: Reason of a task whose migration the VRM itself cancels.
-GIVES_WAY = "the recovery from a failure comes first"
+GIVES_WAY = "failure recovery takes priority"
 
 
 @dataclass(slots=True, eq=False)
@@ -95,7 +95,9 @@ class MigrationLog(History[Migration, str]):
         migration = Migration(
             number=self._store.raise_counter(self.counter),
             vm=vm,
-            task=self._tasks.open(KIND, vm.id, vm.name, request_id, waits_for="its turn"),
+            task=self._tasks.open(
+                KIND, vm.id, vm.name, request_id, waits_for="waiting for its turn"
+            ),
             outcome=WAITING,
             source=vm.host,
             destination=destination,

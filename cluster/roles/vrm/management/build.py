@@ -16,7 +16,7 @@ def build(
 ) -> None:
     """Add the switch, unless management can only go down with the process of the VRM."""
     manager, hooks = datacenter.manager, core.hooks
-    text = "1 while management is down although the process of the VRM runs"
+    text = "1 while management is down even though the VRM process is running"
     core.published.gauge(
         "fusion_vrm_management_down", text, lambda: float(bool(hooks.management_down()))
     )

@@ -78,7 +78,7 @@ class ManagerVms:
         """End a skip before the end of a takeover, which has no timer."""
         if self._active.lost_s is not None and self.any_works():
             ends_s = self._active.lost_s + self._manager.takeover_s
-            conditions.expect("the standby VRM takes over", ends_s - self._core.clock.now())
+            conditions.expect("the standby VRM is taking over", ends_s - self._core.clock.now())
 
     def expected_outage(self, returns_s: Mapping[str, float]) -> tuple[float, float] | None:
         """Return the beginning and the end of the outage that has begun, or is about to.

@@ -93,7 +93,9 @@ class Refusals:
         if self.switch.vms.any_works():
             return "try again after the takeover"
         if any(vm.guest_fault == GUEST_FAULT_AWAITS_NEEDS for vm in self.switch.vms.present()):
-            return "it waits for its boot_needs: start these VMs, or set its --boot-needs to none"
+            return (
+                "it is waiting for its boot_needs: start those VMs, or set its --boot-needs to none"
+            )
         if self._full_hosts():
-            return "no host has room for it: switch a host on or stop other VMs, then start it"
-        return "wait for its return, or start it: see 'fusion docs management'"
+            return "no host has room for it: power on a host or stop other VMs, then start it"
+        return "wait for it to come back, or start it: see 'fusion docs management'"

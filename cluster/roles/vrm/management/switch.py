@@ -42,7 +42,7 @@ class ManagementSwitch:
         self._core = core
         self.vms = vms
         self.faults = faults
-        self._restarts = "HA waits" if needed_for_ha else "HA goes on"
+        self._restarts = "HA is on hold" if needed_for_ha else "HA keeps working"
         #: Whether the last event, also of an earlier run of the VRM, has management down.
         self._announced = bool(active_objects(core.store, KIND))
         #: Wakes the callers of ``wait_until_up``.

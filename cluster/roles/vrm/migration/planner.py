@@ -26,7 +26,7 @@ from fusion.spec import ClusterSpec
 from fusion.vms.states import VmState
 
 _FROZEN = {
-    registry_pb2.HOLD_CAUSE_LEASE: "its lease has ended",
+    registry_pb2.HOLD_CAUSE_LEASE: "its lease has expired",
     registry_pb2.HOLD_CAUSE_SPACE: "its datastore is full",
 }
 

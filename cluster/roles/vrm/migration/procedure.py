@@ -309,11 +309,11 @@ class MigrationProcedure:
             return _Outcome(_End.MOVED, epoch)
         source = migration.source.name
         if migration.vm.awaits_resume:
-            return _Outcome(_End.LOST, epoch, "the datacenter ended before the hand-over")
+            return _Outcome(_End.LOST, epoch, "the datacenter stopped before the handover")
         if self._is_source_lost(migration):
-            return _Outcome(_End.LOST, epoch, f"host {source} was lost before the hand-over")
+            return _Outcome(_End.LOST, epoch, f"host {source} was lost before the handover")
         if epoch == migration.epoch_back:
-            reason = f"the hand-over did not succeed, and {source} took the VM back"
+            reason = f"the handover failed, and {source} took the VM back"
         else:
             reason = f"host {source} did not hand it over"
         return _Outcome(_End.STAYED, epoch, reason)
@@ -393,9 +393,9 @@ class MigrationProcedure:
 
     def _fail(self, migration: Migration, reason: str) -> None:
         self.core.migrations.end_stayed(migration, reason)
-        message = f"VM {migration.vm.title} did not migrate to {migration.target.name}: {reason}"
+        message = f"VM {migration.vm.title} failed to migrate to {migration.target.name}: {reason}"
         if share := migration.progress.throttle_share:
-            message += f"; the guest was slowed down by up to {format_percent(share)}"
+            message += f"; the guest was throttled by up to {format_percent(share)}"
         self._emit(migration, Severity.ERROR, "vm.migrate", message)
 
     def _emit(self, migration: Migration, severity: Severity, kind: str, message: str) -> None:

@@ -90,14 +90,14 @@ class MigrationQueue:
         change = vm.holds.holder(Hold.CHANGE)
         if change is not None:
             self.wake_after(change)
-            return f"waits for task {change.id} ({change.kind})"
+            return f"waiting for task {change.id} ({change.kind})"
         if vm.pair is not None:
             self.core.hooks.standby_in_the_way(vm)
-            return "waits until its standby is released"
+            return "waiting for its standby to be released"
         cluster = self.core.inventory.cluster(vm.spec.cluster)
         full = slots.why_full(cluster, migration.source.name, name_of(migration.destination))
         if full:
-            return f"waits for {full}"
+            return f"waiting for {full}"
         try:
             destination = self.planner.destination(vm, migration.destination, slots.full(cluster))
         except Refused as refusal:
@@ -108,7 +108,7 @@ class MigrationQueue:
             self.wake_after(coming)
             return reason_to_wait(coming)
         if destination is None:
-            return "waits for a slot of a host that has room for it"
+            return "waiting for a migration slot on a host with room for it"
         self._start(migration, destination)
         slots.take(cluster.name, migration.source.name, destination.name)
         return ""
@@ -124,5 +124,5 @@ class MigrationQueue:
         vm, host, task = migration.vm, migration.source, migration.task
         self.planner.announce(vm, NO_MOVES)
         self.core.migrations.end_stayed(migration, reason)
-        text = f"VM {vm.name} does not migrate: {reason}"
+        text = f"VM {vm.name} was not migrated: {reason}"
         self.core.events.emit_about(vm, Severity.ERROR, KIND, text, host=host, task=task)

@@ -33,7 +33,7 @@ KIND = "vm.reunite"
 #: Kind of events about VMs that move for one that waits for a host.
 ROOM = "vm.makes-room"
 
-WAITS_FOR = "waits until one host can take all VMs that must run together"
+WAITS_FOR = "waiting for a host that can take all the VMs that must run together"
 
 #: Requests hosts for VMs that none in use can take; returns the tasks that bring them.
 RequestHosts = Callable[[Sequence[Vm]], Mapping[int, Task]]
@@ -73,7 +73,7 @@ class Reunion:
             if all(self._is_settled(each) for each in united):
                 with self.core.store.transaction():
                     task = self.core.tasks.open(KIND, vm.id, vm.name, waits_for=WAITS_FOR)
-                    text = f"VMs that have to share a host are separated: {_places(united)}"
+                    text = f"VMs that must share a host have been separated: {_places(united)}"
                     self.core.events.emit_about(vm, Severity.WARNING, KIND, text, task=task)
                 self._begin(vm, task)
 
@@ -99,7 +99,10 @@ class Reunion:
             elif task is None:
                 with self.core.store.transaction():
                     task = self.core.tasks.open(KIND, vm.id, vm.name)
-                    text = f"{_places(united)}, where VM {vm.title} has no room: they move together"
+                    text = (
+                        f"{_places(united)}, where there is no room for VM {vm.title}, so they "
+                        "will move together"
+                    )
                     self.core.events.emit_about(vm, Severity.INFO, ROOM, text, task=task)
                 self._begin(vm, task)
             if task is not None:
@@ -161,7 +164,7 @@ class Reunion:
         if not task.ended:
             with self.core.store.transaction():
                 self.core.tasks.succeed(task)
-                text = f"VM {vm.title} shares a host again with the VMs that it must run with"
+                text = f"VM {vm.title} is back on the same host as the VMs it must run with"
                 self.core.events.emit_about(vm, Severity.INFO, KIND, text, task=task)
 
     def _waiting(self, lacking: Iterable[Vm] = ()) -> dict[Vm, None]:

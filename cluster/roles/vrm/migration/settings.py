@@ -25,8 +25,8 @@ def settings_of(
     for name in ("per_host", "per_cluster"):
         if message.HasField(name):
             raise InvalidInput(
-                f"settings.{name}: the number of simultaneous migrations is a setting of clusters, "
-                "not of one migration; leave it out"
+                f"settings.{name}: the number of concurrent migrations is set per cluster, not "
+                "per migration; remove it"
             )
     settings = convert.migration_from_message(message, cluster)
     fault = settings_fault(settings)
@@ -39,5 +39,5 @@ def _check_choice(name: str, number: int, known: Mapping[Any, str]) -> None:
     """Raise ``InvalidInput`` for a choice of a newer version; zero stands for none."""
     if number and number not in known:
         raise InvalidInput(
-            f"settings.{name}: there is no choice {number}; there are: {', '.join(known.values())}"
+            f"settings.{name}: invalid choice {number}; choose from: {', '.join(known.values())}"
         )

@@ -99,4 +99,4 @@ class StandbyDestinations:
 
 def reason_to_wait(coming: Task) -> str:
     """Return the reason for which a VM waits until the task ``coming`` has ended."""
-    return f"no host in use can take it; waits for host {coming.entity}"
+    return f"no active host can take it; waiting for host {coming.entity}"

@@ -99,7 +99,9 @@ class DistributedSwitch:
         groups = self.configuration.config.port_groups
         check_existence("port group", name, groups, replace=True)
         if name == DEFAULT_GROUP:
-            raise InvalidInput(f"name: VMs without 'nics' get ports in {name!r}; keep it")
+            raise InvalidInput(
+                f"name: VMs without 'nics' get their ports in {name!r}, so it can't be removed"
+            )
         self._check_unused(name, "delete its VMs, or move their ports first")
         group = groups[name]
         self.configuration.put(PORT_GROUP, {name: None})
@@ -111,7 +113,7 @@ class DistributedSwitch:
         ports = [f"{vm.name}.{index}" for vm, index, card in cards if group_of(card) == group]
         if ports:
             more = f" and {len(ports) - 1} more" if len(ports) > 1 else ""
-            raise InvalidInput(f"name: port group {group} has the port {ports[0]}{more}; {remedy}")
+            raise InvalidInput(f"name: port group {group} contains port {ports[0]}{more}; {remedy}")
 
     def _check_ports(self, group: PortGroup) -> None:
         """Raise ``InvalidInput`` if the ports in ``group`` cannot have its new settings."""
@@ -140,10 +142,15 @@ class DistributedSwitch:
         for vm, index, card in self.ports.cards():
             if name in card.security_groups:
                 port = f"{vm.name}.{index}"
-                raise InvalidInput(f"name: port {port} of VM {vm.title} is in {name}; keep it")
+                raise InvalidInput(
+                    f"name: port {port} of VM {vm.title} is in {name}, so the group can't be "
+                    "removed"
+                )
         for other in groups.values():
             if other.name != name and any(rule.peer_group == name for rule in other.rules):
-                raise InvalidInput(f"name: a rule of {other.name} names {name}; change it first")
+                raise InvalidInput(
+                    f"name: a rule in {other.name} refers to {name}; change that rule first"
+                )
         group = groups[name]
         self.configuration.put(SECURITY_GROUP, {name: None})
         return group

@@ -41,8 +41,8 @@ class Firewalls:
         for host, rules in self._found(hosts).items():
             if number > len(rules) + 1:
                 raise InvalidInput(
-                    f"number: host {host} has {len(rules)} rules, so the next one is "
-                    f"{len(rules) + 1}; write that, or less"
+                    f"number: host {host} has {len(rules)} rules, so the number must be "
+                    f"{len(rules) + 1} or less"
                 )
             place = number - 1 if number else len(rules)
             changed[host] = (*rules[:place], rule, *rules[place:])
@@ -55,7 +55,9 @@ class Firewalls:
         with_rule = {host: rules for host, rules in found.items() if len(rules) >= max(number, 1)}
         if not with_rule:
             what = f"rule {number}" if number else "rules"
-            raise NotFound(f"{hosts} has no firewall {what}; 'fusion net firewall list' shows all")
+            raise NotFound(
+                f"{hosts} has no firewall {what}; 'fusion net firewall list' shows all rules"
+            )
         changed = {
             host: (*rules[: number - 1], *rules[number:]) if number else ()
             for host, rules in with_rule.items()

@@ -70,11 +70,11 @@ class Mirrors:
         problems = {name: self.problem(mirror) for name, mirror in mirrors.items()}
         for name, problem in problems.items():
             if problem and name not in self._reported:
-                text = f"mirror {name} does not copy all frames: {problem}"
+                text = f"mirror {name} is not copying all frames: {problem}"
                 self._events.emit(Severity.WARNING, INCOMPLETE, text, about=name)
                 self._reported[name] = None
         for name in [name for name in self._reported if not problems.get(name)]:
-            done = "copies all frames again" if name in mirrors else "was removed"
+            done = "is copying all frames again" if name in mirrors else "was removed"
             self._events.emit(Severity.INFO, INCOMPLETE, f"mirror {name} {done}", about=name)
             del self._reported[name]
 

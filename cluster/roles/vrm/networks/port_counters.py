@@ -41,7 +41,7 @@ class ReportedCounters:
             or len(rows.steady) not in (0, ports)
             or len(rows.counters) != COLUMNS * FIGURE_BYTES * ports
         ):
-            raise InvalidInput("ports: the columns are not of one length")
+            raise InvalidInput("ports: the columns differ in length")
         if rows.HasField("uplinks"):
             self.uplinks.apply(rows.uplinks)
         if not ports:

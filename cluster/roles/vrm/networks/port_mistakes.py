@@ -56,7 +56,7 @@ class PortMistakes:
             self._ports.send_again(vms)
         for vm in vms:
             mistake = mistakes.get(vm.name)
-            how = "as they were" if mistake is None else f"{mistake} by mistake"
+            how = "back to normal" if mistake is None else f"{mistake} by mistake"
             text = f"the ports of VM {vm.title} are {how}"
             self._core.events.emit_about(vm, Severity.INFO, "network.port", text)
 

@@ -183,7 +183,7 @@ class _FollowedPort:
                 message.host = host
                 await self._messages.put(message)
         except grpc.aio.AioRpcError as failure:
-            log.info("a capture is interrupted", host=host, code=failure.code().name)
+            log.info("a capture was interrupted", host=host, code=failure.code().name)
         finally:
             call.cancel()
 

@@ -118,12 +118,12 @@ class Ports:
         found = self.named(name)
         if not found:
             raise NotFound(
-                f"{name} has no port while the VM is off, because of the dynamic binding of its "
-                "port group; start it first"
+                f"{name} has no port while the VM is off, because its port group uses dynamic "
+                "binding; start the VM first"
             )
         if len(found) > 1:
             names = ", ".join(port.name for _, port in found)
-            raise InvalidInput(f"VM {name} has several ports; name one of {names}")
+            raise InvalidInput(f"VM {name} has several ports; specify one of {names}")
         return found[0]
 
     def named(self, name: str) -> list[tuple[Vm, Port]]:
@@ -138,8 +138,8 @@ class Ports:
         if vm is None:
             known = [port.name for ports in self._of_vm.values() for port in ports]
             known += [vm.name for vm in self._inventory.vms.values()]
-            hint = suggestion(name, known, "'fusion net port list' shows all")
-            raise NotFound(f"there is no port or VM {name!r}; {hint}")
+            hint = suggestion(name, known, "'fusion net port list' shows all ports")
+            raise NotFound(f"port or VM {name!r} not found; {hint}")
         return [(vm, self._in_effect(vm, port)) for port in self._of_vm[vm.number]]
 
     def of_vms(self, vms: Iterable[Vm]) -> list[tuple[Port, ...]]:
@@ -211,8 +211,8 @@ class Ports:
         taken = {port.mac: port.name for owner, port in self.all() if owner is not vm}
         for number, mac in enumerate(wanted):
             if mac in taken or mac in wanted[:number]:
-                holder = taken.get(mac, "another card of the VM")
-                raise InvalidInput(f"vm.nics: the MAC address {mac} is that of {holder}")
+                holder = taken.get(mac, "another of the VM's NICs")
+                raise InvalidInput(f"vm.nics: MAC address {mac} is already used by {holder}")
 
     # Messages to hosts
 

@@ -26,9 +26,9 @@ def check_existence(noun: str, name: str, known: Collection[str], *, replace: bo
     exists = name in known and name != GATEWAY
     if replace and not exists:
         hint = unknown("name", noun, name, known).sentence.partition("; ")[2]
-        raise NotFound(f"there is no {noun} {name!r}; {hint}")
+        raise NotFound(f"{noun} {name!r} not found; {hint}")
     if not replace and exists:
-        raise InvalidInput(f"name: there is a {noun} {name!r} already; choose another name")
+        raise InvalidInput(f"name: {noun} {name!r} already exists; choose another name")
 
 
 def refuse(faults: Iterable[Violation]) -> None:

@@ -69,8 +69,8 @@ class Topology:
         for other in others:
             if not other.uplinks:
                 raise InvalidInput(
-                    f"uplinks: switch {other.name} has all network cards of hosts; name those that "
-                    f"it keeps: fusion net switch set {other.name} --uplinks eth0"
+                    f"uplinks: switch {other.name} uses all host NICs; specify which ones it "
+                    f"should keep: fusion net switch set {other.name} --uplinks eth0"
                 )
         nics = cards_of(config.wiring)
         refuse(switch_violations(switch, others, nics, several=bool(others)))
@@ -87,9 +87,9 @@ class Topology:
         for group in config.port_groups.values():
             if group.switch == name:
                 why = (
-                    "clients are connected to it; keep it"
+                    "clients are connected to it, so it can't be removed"
                     if group.name == GATEWAY
-                    else f"it has port group {group.name}; remove that first"
+                    else f"it still has port group {group.name}; remove that first"
                 )
                 raise InvalidInput(f"name: {why}")
         switch = config.switches[name]

@@ -57,7 +57,9 @@ def trace(
     receiver = None if request.destination == TO_ALL else switch.ports.find(request.destination)
     sender = None if request.source == CLIENT else switch.ports.find(request.source)
     if sender is not None and receiver is not None and sender[1].name == receiver[1].name:
-        raise InvalidInput(f"port {sender[1].name} is both source and destination; name two")
+        raise InvalidInput(
+            f"port {sender[1].name} is both source and destination; specify two different ports"
+        )
     for config, source, target, only_on in _checks(switch, sender, receiver):
         network = _network(config, failed_uplinks, source, target)
         connect_others(network, _other_ports(switch, config), source, target, request.sender)
@@ -129,9 +131,9 @@ def _protocol(request: pb.TracePacketRequest) -> Protocol:
     protocol = networks.word("protocol", request.protocol or Protocol.TCP, _PROTOCOLS)
     if protocol not in (Protocol.TCP, Protocol.UDP):
         if request.port:
-            raise InvalidInput(f"port: {protocol.upper()} has no ports; leave it out")
+            raise InvalidInput(f"port: {protocol.upper()} doesn't use ports; remove it")
     elif not 0 < request.port <= _HIGHEST_PORT:
-        raise InvalidInput(f"port: name the port of the receiver, from 1 to {_HIGHEST_PORT}")
+        raise InvalidInput(f"port: specify the destination port, from 1 to {_HIGHEST_PORT}")
     return protocol
 
 
@@ -145,7 +147,7 @@ def _changes(request: pb.TracePacketRequest) -> dict[str, Any]:
         changes["sender_mac"] = request.sender_mac.lower().replace("-", ":")
         if not _MAC.fullmatch(changes["sender_mac"]):
             raise InvalidInput(
-                f"sender_mac: {request.sender_mac[:40]!r} is not a MAC address; write for example "
+                f"sender_mac: {request.sender_mac[:40]!r} is not a MAC address; use the form "
                 "28:6e:d4:00:00:01"
             )
     if request.sender_port:

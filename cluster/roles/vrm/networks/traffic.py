@@ -49,8 +49,8 @@ class TrafficResults:
         if name and not wanted:
             requests = self.traffic.requests
             known = [each for one in requests for each in (one.traffic, one.sender, one.receiver)]
-            hint = suggestion(name, dict.fromkeys(known), "'fusion net traffic' shows all")
-            raise NotFound(f"there is no traffic {name!r}; {hint}")
+            hint = suggestion(name, dict.fromkeys(known), "'fusion net traffic' shows all traffic")
+            raise NotFound(f"traffic {name!r} not found; {hint}")
         await self.update([request.sender for request in wanted.values()])
         return [(request, self.totals.read(number)) for number, request in wanted.items()]
 
@@ -99,8 +99,8 @@ class TrafficService(traffic_pb2_grpc.TrafficServicer):
     async def ReadTraffic(self, request: pb.ReadTrafficRequest) -> pb.ReadTrafficResponse:
         if not self._results.traffic:
             raise Refused(
-                "this datacenter has no traffic between VMs; write 'traffic' into its file, and "
-                "launch it again"
+                "this datacenter has no traffic between VMs; add 'traffic' to its file and launch "
+                "it again"
             )
         found = await self._results.read(request.name)
         return pb.ReadTrafficResponse(pairs=[_message(*each) for each in found])

@@ -37,7 +37,7 @@ class ReportedUplinks:
         """Apply the uplinks in a report. Raises ``InvalidInput``."""
         uplinks = len(rows.host)
         if len(rows.nic) != uplinks or len(rows.loads) != _COLUMNS * FIGURE_BYTES * uplinks:
-            raise InvalidInput("ports.uplinks: the columns are not of one length")
+            raise InvalidInput("ports.uplinks: the columns differ in length")
         loads = figures.from_message(rows.loads, _COLUMNS).T.tolist()
         for host, nic, (sent_bps, received_bps, capacity_bps) in zip(
             rows.host, rows.nic, loads, strict=True

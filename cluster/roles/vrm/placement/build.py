@@ -15,10 +15,10 @@ def build(core: Core, policies: CustomPolicies) -> Placer:
     policies.follow(watch.note)
     placer, published = Placer(core, policies=policies), core.published
     published.serve(PlacementRulesService(placer.rules))
-    text = "VMs that were placed"
+    text = "VMs placed"
     published.counter("fusion_vrm_placements", text, lambda: placer.placed_total)
-    text = "Time spent on placing VMs (seconds)"
+    text = "Time spent placing VMs (seconds)"
     published.counter("fusion_vrm_placement_seconds", text, lambda: placer.spent_s)
-    text = "Decisions that policies of users failed to make"
+    text = "Decisions that custom policies failed to make"
     published.counter("fusion_vrm_policy_failures", text, lambda: watch.failures, "cluster")
     return placer

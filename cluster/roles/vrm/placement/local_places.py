@@ -53,8 +53,8 @@ class LocalPlaces:
         (volume,) = self._on_host([volume], host)
         if volume.host and volume.shared:
             raise InvalidInput(
-                f"datastore: only {volume.host} reaches the local datastore {volume.datastore}, so "
-                "it has no shared volumes; choose an array or a pool"
+                f"datastore: only {volume.host} can access local datastore {volume.datastore}, so "
+                "it can't hold shared volumes; choose an array or a pool"
             )
         self.check_usable(volume)
         return volume
@@ -63,8 +63,8 @@ class LocalPlaces:
         """Check that the disks of a local volume are in a host that works."""
         if why := volume.host and self.why_unusable(volume.host):
             raise Refused(
-                f"datastore {volume.datastore} is local to {volume.host}, which {why}; "
-                "'fusion datastore list' shows those that work"
+                f"datastore {volume.datastore} is local to {volume.host}, which {why}; 'fusion "
+                "datastore list' shows the working datastores"
             )
 
     def check_reaches(
@@ -77,9 +77,9 @@ class LocalPlaces:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,
-                    f"datastore {volume.datastore} is local to {volume.host}, and VM {vm.title} "
-                    f"is on {vm.host.name}; stop the VM, or migrate it, if need be with its disks "
-                    f"('fusion vm migrate {vm.name} --with-disks')",
+                    f"datastore {volume.datastore} is local to {volume.host}, but VM {vm.title} "
+                    f"is on {vm.host.name}; stop the VM or migrate it, with its disks if "
+                    f"necessary ('fusion vm migrate {vm.name} --with-disks')",
                 )
             )
         self.check_usable(volume)
@@ -134,7 +134,7 @@ class LocalPlaces:
                 there.datastore in self.catalog.closed or self.why_unusable(host)
             ):
                 return host
-        raise Refused("no host that works has a local datastore for the volume; power one on")
+        raise Refused("no running host has a local datastore for the volume; power one on")
 
     def _choose(self, spec: VmSpec, *, with_standby: bool = False) -> str:
         """Return the best host, if possible with room beside the stopped VMs on its disks."""
@@ -158,5 +158,7 @@ class LocalPlaces:
             if decision.host is not None:
                 return decision.host
         raise Refused(
-            caused_by(f"the volumes of VM {spec.name} get no host: {decision.why}", decision.why)
+            caused_by(
+                f"no host can take the volumes of VM {spec.name}: {decision.why}", decision.why
+            )
         )

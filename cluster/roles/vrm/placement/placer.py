@@ -193,11 +193,11 @@ class Placer:
             return f"{host.name} is on standby"
         if host.state is HostState.NORMAL:
             if host.withdrawn:
-                return f"{host.name} is being taken out of use"
+                return f"{host.name} is being taken out of service"
             if vm.stops_with_host:
                 return self._why_not_on_own(vm, host)
             if self.is_spare(host):
-                return f"{host.name} is kept free for failovers"
+                return f"{host.name} is reserved for failovers"
         return why_not_on(host.name, self.request_of(vm.spec), self.snapshot(self.kept_back()))
 
     def _why_not_on_own(self, vm: Vm, host: Host) -> str:
@@ -253,7 +253,7 @@ class Placer:
             mask = self.core.reach.reaching(arrays)
             self._reaching[key] = mask if request.allowed is None else mask & request.allowed
         noun = "arrays" if len(arrays) > 1 else "array"
-        needs = f"it needs {noun} {' and '.join(arrays)}, out of reach for some hosts"
+        needs = f"it needs {noun} {' and '.join(arrays)}, which some hosts can't reach"
         bound = f"{request.bound}, {needs}" if request.bound else needs
         return replace(request, allowed=self._reaching[key], bound=bound)
 

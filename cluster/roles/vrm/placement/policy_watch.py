@@ -49,7 +49,7 @@ class PolicyWatch:
             failing = self._failing.get(cluster)
             if failing is not None and now_s - failing.failed_s >= self._patience_s:
                 del self._failing[cluster]
-                text = f"the policy of cluster {cluster} decides again"
+                text = f"the policy for cluster {cluster} is working again"
                 self._events.emit(Severity.INFO, KIND, text, cluster=cluster, about=cluster)
             return
         self.failures[cluster] += 1

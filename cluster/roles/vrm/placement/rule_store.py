@@ -67,8 +67,8 @@ class RuleStore:
         cluster = self.core.inventory.cluster_or_only(cluster).name
         if (cluster, rule.name) in self._rules:
             raise InvalidInput(
-                f"name: cluster {cluster} has a rule {rule.name!r} already; choose another name, "
-                "or remove that rule first"
+                f"name: cluster {cluster} already has a rule named {rule.name!r}; choose another "
+                "name, or remove that rule first"
             )
         members = self.members(cluster)
         for fault in rule_violations(rule, members):
@@ -140,13 +140,13 @@ class RuleStore:
         found = [key for key in self._rules if key[1] == name and cluster in ("", key[0])]
         if len(found) > 1:
             raise InvalidInput(
-                f"cluster: {' and '.join(key[0] for key in found)} have a rule {name!r} each; "
-                "name the cluster"
+                f"cluster: {' and '.join(key[0] for key in found)} each have a rule named "
+                f"{name!r}; specify the cluster"
             )
         if not found:
             known = [rule for of, rule in self._rules if cluster in ("", of)]
-            hint = suggestion(name, known, "'fusion drs rule list' shows all")
-            raise NotFound(f"there is no rule {name!r}; {hint}")
+            hint = suggestion(name, known, "'fusion drs rule list' shows all rules")
+            raise NotFound(f"rule {name!r} not found; {hint}")
         return found[0]
 
     # Placement
@@ -216,7 +216,7 @@ class RuleStore:
                     vm,
                     Severity.WARNING,
                     "vm.rule-yielded",
-                    f"VM {vm.title} is placed on {host.name} despite {sentence(rule)}",
+                    f"VM {vm.title} was placed on {host.name} despite {sentence(rule)}",
                     host=host,
                 )
             tenancy.add(places, host.row)

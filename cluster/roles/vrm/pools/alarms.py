@@ -121,9 +121,9 @@ def _beginning_of(condition: Condition, status: PoolStatus, vms: Iterable[Vm]) -
         return f"is degraded: {_lasting_reason(status)}"
     is_loss = condition is Condition.LOST
     names = [vm.name for vm in vms if vm.has_lost_volume == is_loss]
-    of_vms = f" (of {some_of(names)})" if names else ""
+    of_vms = f" (used by {some_of(names)})" if names else ""
     if is_loss:
-        return f"has lost {format_count(status.lost_volumes, 'volume')}{of_vms} for good"
+        return f"has permanently lost {format_count(status.lost_volumes, 'volume')}{of_vms}"
     waiting = format_count(count, "volume") if (count := status.waiting_volumes) else "new volumes"
     return f"is {condition} for {waiting}{of_vms}: {_lasting_reason(status)}"
 
@@ -137,7 +137,7 @@ def _lasting_reason(status: PoolStatus) -> str:
 
 def _end_of(condition: Condition, status: PoolStatus) -> str:
     if condition is Condition.LOST:
-        return "has no lost volumes any more"
+        return "no longer has any lost volumes"
     if status.living_condition == condition:
-        return "blocks no VM that is to run"
+        return "is not blocking any VM that should be running"
     return f"is no longer {condition}"

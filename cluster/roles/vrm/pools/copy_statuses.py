@@ -18,13 +18,14 @@ def publish_copies(core: Core, replicas: Replicas) -> None:
     core.hooks.copy_statuses.answer_with(statuses)
     core.published.gauge(
         "fusion_datastore_copy_age_seconds",
-        "Most time that a VM of a replicated local datastore would lose by a restart from its copy",
+        "Worst-case data loss, as time, if a VM on a replicated local datastore restarted from "
+        "its copy",
         lambda: {each.datastore: each.age_s for each in statuses() if each.oldest_vm},
         "datastore",
     )
     core.published.gauge(
         "fusion_datastore_uncopied_vms",
-        "VMs of a replicated local datastore that have no copy on any other host",
+        "VMs on a replicated local datastore that have no copy on any other host",
         lambda: {each.datastore: each.uncopied_vms for each in statuses()},
         "datastore",
     )

@@ -48,7 +48,8 @@ class PoolDepartures:
                 await self.watch.client.depart(pool, request)
             except ArrayUnavailable:
                 raise Refused(
-                    f"pool {pool} does not answer, so it may need host {host.name}; try again later"
+                    f"pool {pool} is not responding, so it may still need host {host.name}; try "
+                    "again later"
                 ) from None
 
     async def announce(self, host: Host) -> None:
@@ -60,7 +61,7 @@ class PoolDepartures:
         """Return once the pools of ``host`` have its data elsewhere. Raises ``FusionError``."""
         for pool in self.pools_of(host):
             while await self._depart(host, pool, for_good=True):
-                self.core.tasks.set_wait_reason(task, f"pool {pool} rebuilds the host's data")
+                self.core.tasks.set_wait_reason(task, f"pool {pool} is rebuilding the host's data")
                 await self._follow_rebuild(pool, host, task)
             self.core.tasks.set_wait_reason(task, "")
 

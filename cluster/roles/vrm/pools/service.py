@@ -39,7 +39,7 @@ class PoolsService(PoolsServicer):
         }
         for role in client.roles:
             if (its := of_roles.get(role)) is None:
-                raise Refused(f"{role} does not answer, so its state is unknown; try again later")
+                raise Refused(f"{role} is not responding, so its state is unknown; try again later")
             its.state[:] = [state_to_text(state_from_text(it).for_launch(keys)) for it in its.state]
             answer.MergeFrom(its)
         return answer

@@ -88,10 +88,8 @@ class RequestLog:
     @staticmethod
     def open(stores: Stores, clock: Clock) -> RequestLog:
         """Open the log. Raises ``FusionError`` if it is damaged."""
-        remedy = "remove it: only repetitions of this datacenter need it"
-        with opening(
-            stores, NAME, _STEPS, title="the VRM's log of requests", remedy=remedy
-        ) as store:
+        remedy = "remove it: it is only needed to replay this datacenter"
+        with opening(stores, NAME, _STEPS, title="the VRM's request log", remedy=remedy) as store:
             return RequestLog(store, clock)
 
     def recording(self, register: Registration) -> Registration:
@@ -130,7 +128,7 @@ class RequestLog:
                     self._bytes -= self._delete(self._first)
                     self._first += 1
         except sqlite3.Error as error:  # the change is made, whatever becomes of its record
-            log.error("a request cannot be logged", method=method, reason=str(error))
+            log.error("failed to log a request", method=method, reason=str(error))
         self._last += 1
 
     def _transaction(self) -> AbstractContextManager[object]:

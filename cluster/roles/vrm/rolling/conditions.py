@@ -42,7 +42,7 @@ class RollConditions:
             if host.state in (HostState.FAULTY, HostState.ISOLATED):
                 return f"host {host.name} is {host.state}"
         if waiting := self.restarts.without_host(cluster):
-            return f"VMs wait for a restart ({some_of([vm.name for vm in waiting])})"
+            return f"VMs are waiting for a restart ({some_of([vm.name for vm in waiting])})"
         return ""
 
     def doubt(self, cluster: str) -> str:
@@ -51,9 +51,9 @@ class RollConditions:
         for host in self.core.inventory.hosts_of(cluster):
             is_silent = host.state in (HostState.DISCONNECTED, HostState.INITIALISING)
             if is_silent or (host.reachable and late[host.row]):
-                return f"host {host.name} does not report"
+                return f"host {host.name} is not reporting"
             if host.reachable and host.missed:
-                return f"host {host.name} does not reach {' and '.join(host.missed)}"
+                return f"host {host.name} can't reach {' and '.join(host.missed)}"
         return ""
 
     def vrm_doubt(self, host: Host) -> str:
@@ -71,7 +71,7 @@ class RollConditions:
         for name in self.hosts.pools.pools_of(host):
             status = self.hosts.pools.watch.status.get(name)
             if status is None:
-                yield f"pool {name} does not answer", False
+                yield f"pool {name} is not responding", False
             elif any(each != host.name or not host.maintenance for each in status.missing):
                 heals = status.rebuild in (RebuildStep.RUNNING, RebuildStep.WAITING)
                 yield f"pool {name} is {status.living_condition} ({status.reason})", heals
@@ -105,11 +105,11 @@ class RollConditions:
             return with_brief(
                 blocked_by(
                     ObstacleKind.QUORUM,
-                    f"cluster {cluster.name} would lose its quorum while {host.name} reboots; "
-                    "switch another host on, or add a host or an arbiter",
+                    f"cluster {cluster.name} would lose quorum while {host.name} reboots; power "
+                    "on another host, or add a host or a witness (arbiter)",
                 ),
-                "is needed for the quorum",
-                "add a host or an arbiter for the quorum",
+                "is needed for quorum",
+                "add a host or a witness (arbiter) for quorum",
             )
         for pool, spare in self.margins.spare_copies(host).items():
             vms = self.core.inventory.vms.values()
@@ -118,18 +118,19 @@ class RollConditions:
                 return with_brief(
                     blocked_by(
                         ObstacleKind.POOL,
-                        f"pool {pool} would block its VMs while {host.name} is away"
-                        f"{why and f' ({why})'}; stop them first",
+                        f"pool {pool} would block its VMs while {host.name} is "
+                        f"offline{why and f' ({why})'}; stop them first",
                     ),
                     f"is needed by pool {pool}",
-                    "stop the VMs of a pool that needs all its hosts",
+                    "stop the VMs on any pool that needs all of its hosts",
                 )
         if not use_reserve and (why := self.admission.missing_reserve(cluster, without=host.name)):
             text = LackOfRoom(
-                f"while {host.name} is away, the rest of cluster {cluster.name} lacks the failover "
-                f"reserve of its admission control ({why}); --use-reserve accepts that"
+                f"while {host.name} is offline, the rest of cluster {cluster.name} won't have the "
+                f"failover reserve that admission control requires ({why}); pass --use-reserve to "
+                "accept that"
             )
-            remedy = "do without the failover reserve with --use-reserve"
+            remedy = "pass --use-reserve to go ahead without the failover reserve"
             return with_brief(text, "is needed for the failover reserve", remedy)
         return ""
 

@@ -25,7 +25,9 @@ def publish_metrics(core: Core, log: RollLog) -> None:
         lacking = {roll.host.spec.cluster for roll in rolls if roll.state.without_reserve}
         return {name: int(name in lacking) for name in clusters}
 
-    text = "Hosts of the rolling maintenance in progress, by state: done or remaining"
+    text = "Hosts in the current rolling maintenance, by state: done or remaining"
     core.published.gauge("fusion_vrm_roll_hosts", text, hosts, "cluster", "state")
-    text = "1 while a cluster in rolling maintenance lacks its failover reserve, or a spare vote"
+    text = (
+        "1 while a cluster in rolling maintenance is without its failover reserve or a spare vote"
+    )
     core.published.gauge("fusion_vrm_roll_without_reserve", text, without_reserve, "cluster")

@@ -46,7 +46,7 @@ class RollPlanner:
     async def plan(self, order: pb.RollOrder) -> pb.RollPlan:
         """Return the plan of ``order``. Raises ``InvalidInput`` and ``NotFound``."""
         if not 0.0 <= order.work_s <= MOST_WORK_S:
-            raise InvalidInput(f"work: give a time from 0 s to {format_duration(MOST_WORK_S)}")
+            raise InvalidInput(f"work: must be from 0 s to {format_duration(MOST_WORK_S)}")
         if order.with_disks:
             await self.migrations.disks.read_space()
         hosts = self.chosen(order)
@@ -88,7 +88,7 @@ class RollPlanner:
                 hosts = [host for host in members if host in hosts]
             if not hosts:
                 names = " or ".join(order.clusters)
-                raise NotFound(f"no host of cluster {names} matches {pattern!r}")
+                raise NotFound(f"no host in cluster {names} matches {pattern!r}")
             found += hosts
         return list(dict.fromkeys(found))
 
@@ -97,9 +97,9 @@ class RollPlanner:
         if hosts := [host for host in inventory.present_hosts if matches([pattern], host.name)]:
             return hosts
         if any(sign in pattern for sign in "*?["):
-            raise NotFound(f"no host matches {pattern!r}; 'fusion host list' shows all")
+            raise NotFound(f"no host matches {pattern!r}; 'fusion host list' shows all hosts")
         if any(cluster.name == pattern for cluster in inventory.datacenter.clusters):
-            raise NotFound(f"{pattern} is a cluster, not a host; write --cluster {pattern}")
+            raise NotFound(f"{pattern} is a cluster, not a host; use --cluster {pattern}")
         return [inventory.host(pattern)]
 
     def _obstacle(self, host: Host, order: pb.RollOrder) -> str:
@@ -108,11 +108,11 @@ class RollPlanner:
         if self.core.hooks.is_rolled(cluster):
             return busy_sentence(cluster)
         if failure := self.conditions.failure(cluster):
-            return f"{failure}; cluster {cluster} can spare no host until that is repaired"
+            return f"{failure}; cluster {cluster} can't spare a host until that is fixed"
         if not host.standby and (host.maintenance or host.state is HostState.POWERED_OFF):
             state = "in maintenance" if host.maintenance else "powered off"
-            text = f"host {host.name} is {state}; put it in use, or leave it out"
-            return with_brief(text, f"is {state}", "put hosts in use, or leave them out")
+            text = f"host {host.name} is {state}; put it back in service, or exclude it"
+            return with_brief(text, f"is {state}", "put the hosts back in service, or exclude them")
         return self.conditions.obstacle(host, use_reserve=order.use_reserve)
 
     def _forecast_of(self, name: str) -> RollForecast:

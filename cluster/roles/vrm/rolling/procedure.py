@@ -91,7 +91,7 @@ class RollProcedure:
         roll = self.roll
         await self._wait_until_spare()
         if roll.host.standby:
-            await self._step(HostAction.POWER_ON, "is switched on")
+            await self._step(HostAction.POWER_ON, "is powering on")
             await self._wait_until_spare()
         paired = self.conditions.paired_vms(roll.host.spec.cluster)
         roll.state.protected_vms[:] = [vm.number for vm in paired]
@@ -99,13 +99,13 @@ class RollProcedure:
 
     async def _evacuate(self) -> None:
         vms = VmsOfHost.MIGRATE_WITH_DISKS if self.roll.order.with_disks else VmsOfHost.MIGRATE
-        await self._step(HostAction.ENTER_MAINTENANCE, "is emptied", vms)
+        await self._step(HostAction.ENTER_MAINTENANCE, "is being evacuated", vms)
 
     async def _work(self) -> None:
         roll = self.roll
         self._check_stop()
         while (left_s := roll.order.work_s - roll.turn.work_s) > _ROUNDING_S:
-            self._show("is worked on")
+            self._show("is being worked on")
             await self.core.clock.sleep(min(left_s, self.core.interval_s))
             self._check_stop()
         # A boot cannot be taken back, and heartbeats show a crash only after seconds.
@@ -121,14 +121,14 @@ class RollProcedure:
         if roll.order.bring_back and not roll.state.step:
             self._check_stop()
         if roll.host.maintenance or roll.state.step:
-            await self._step(HostAction.EXIT_MAINTENANCE, "gets its VMs back")
+            await self._step(HostAction.EXIT_MAINTENANCE, "is getting its VMs back")
 
     async def _wait_for_standbys(self) -> None:
         limit = _WaitLimit(self.core)
         while vms := self.roll.unprotected():
             self._check_stop()
             reason = f"VM {vms[0].name} has no standby"
-            self._show(f"waits, since {reason}")
+            self._show(f"is waiting because {reason}")
             await limit.wait("" if any(vm.pair for vm in vms) else reason)
 
     # Waiting
@@ -146,7 +146,7 @@ class RollProcedure:
             doubt = doubt or self.conditions.vrm_doubt(host)
             if not (reason := doubt or self.conditions.work_under_way(host)):
                 break
-            self._show(f"waits, since {reason}")
+            self._show(f"is waiting because {reason}")
             await limit.wait(doubt)
         if obstacle := self.conditions.obstacle(host, use_reserve=self.roll.order.use_reserve):
             raise _Stopped(obstacle)
@@ -206,12 +206,12 @@ class RollProcedure:
         if roll.task.mode == CANCELLING:
             return "it was cancelled"
         if host.removed:
-            return f"an operator has removed host {host.name}"
+            return f"an operator removed host {host.name}"
         if roll.turn.phase == pb.ROLL_PHASE_WORKING:
             if not host.maintenance:
-                return f"an operator has taken host {host.name} out of maintenance"
+                return f"an operator took host {host.name} out of maintenance"
             if host.state is HostState.POWERED_OFF and self.hosts.task_of(host) is None:
-                return f"an operator has switched host {host.name} off"
+                return f"an operator powered off host {host.name}"
         return self.conditions.failure(host.spec.cluster)
 
     # The record
@@ -248,7 +248,7 @@ class RollProcedure:
         roll = self.roll
         text = f"{roll.turn.host} ({roll.state.turn + 1} of {len(roll.turns)}) {doing}"
         if roll.state.stop_reason:
-            text += f"; then the roll ends, since {roll.state.stop_reason}"
+            text += f"; rolling maintenance will then stop because {roll.state.stop_reason}"
         self.core.tasks.set_wait_reason(roll.task, text)
 
     def _end(self, reason: str) -> None:
@@ -285,11 +285,11 @@ class RollProcedure:
         """Return what went wrong too late to leave any host unpatched."""
         host = self.roll.host
         if reason:
-            return [f"the last turn ended after the reboot of {host.name}, since {reason}"]
+            return [f"the last turn stopped after {host.name} rebooted, because {reason}"]
         trouble = self.conditions.failure(host.spec.cluster) or self.conditions.doubt(
             host.spec.cluster
         )
-        return [f"at the end, {trouble}"] if trouble else []
+        return [f"by the end, {trouble}"] if trouble else []
 
 
 class _WaitLimit:
@@ -303,6 +303,6 @@ class _WaitLimit:
     async def wait(self, doubt: str) -> None:
         """Wait for one heartbeat interval, which counts if there is a ``doubt``."""
         if doubt and self._waited_s >= self._limit_s:
-            raise _Stopped(f"after a wait of {format_duration(self._limit_s)}, {doubt}")
+            raise _Stopped(f"after waiting {format_duration(self._limit_s)}, {doubt}")
         self._waited_s += self._core.interval_s * bool(doubt)
         await self._core.clock.sleep(self._core.interval_s)

@@ -68,10 +68,11 @@ def why_refused(plan: pb.RollPlan, datacenter: Datacenter) -> str:
     named += unknown_sentences(unknowns_of_refusal(hosts, datacenter, lacks_room=lacks_room))
     # A general obstacle decides: during another roll, for example, room is only taken for a time.
     causes = (with_obstacle(each.reason, each.obstacle) for each in general or of_vms)
-    return caused_by(f"the hosts cannot be rolled: {'; '.join(named)}", *causes)
+    return caused_by(f"rolling maintenance can't start: {'; '.join(named)}", *causes)
 
 
 def busy_sentence(cluster: str) -> str:
     return (
-        f"a rolling maintenance is under way in cluster {cluster}; wait for its end, or cancel it"
+        f"rolling maintenance is already in progress in cluster {cluster}; wait for it to finish, "
+        "or cancel it"
     )

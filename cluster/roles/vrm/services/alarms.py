@@ -48,7 +48,11 @@ class ServiceAlarms:
                 continue
             if before is not None:
                 del self._active[name]
-                again = "answers all users again" if before == DOWN else "is not degraded any more"
+                again = (
+                    "is responding to all users again"
+                    if before == DOWN
+                    else "is no longer degraded"
+                )
                 self._emit(Severity.INFO, before, name, f"service {name} {again}")
             if kind is not None:
                 self._active[name] = kind
@@ -71,14 +75,14 @@ class ServiceAlarms:
         verb = "needs" if one.state.is_outage else "wants"
         clauses = [f"service {name} is {one.state}: it {verb} {format_group(one.reason)}"]
         if one.silent:
-            clauses.append(f"there is no answer from {self._with_hosts(one.silent)}")
+            clauses.append(f"there is no response from {self._with_hosts(one.silent)}")
         if one.cut_off:
             reach = "reach" if one.state.is_outage else "reliably reach"
             clauses.append(f"{self._with_hosts(one.cut_off)} cannot {reach} a majority")
         return ", and ".join(clauses)
 
     def _with_hosts(self, vms: Sequence[str]) -> str:
-        return format_names([f"{vm} ({self.host_of(vm) or 'on no host'})" for vm in vms], NAMED)
+        return format_names([f"{vm} ({self.host_of(vm) or 'no host'})" for vm in vms], NAMED)
 
     def host_of(self, vm: str) -> str:
         """Return the host of a VM; empty if it is on none."""

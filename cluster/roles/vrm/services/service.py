@@ -100,7 +100,7 @@ class ServiceReportsService(ServiceReportsServicer):
     async def ReportServices(self, request: pb.ReportServicesRequest) -> pb.ReportServicesResponse:
         watch, changed = self._watch, states_from_message(request.states)
         if unknown := sorted(changed.keys() - watch.services.keys()):
-            raise InvalidInput(f"states: there is no service {unknown[0]!r}")
+            raise InvalidInput(f"states: service {unknown[0]!r} not found")
         if not watch.has_report and len(changed) < len(watch.services):
             return pb.ReportServicesResponse(needs_all=True)
         watch.apply(changed, request.states.now_s, list(request.awaited_vms))

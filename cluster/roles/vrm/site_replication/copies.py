@@ -77,7 +77,7 @@ class GroupCopies:
         being sent is given up. Raises ``Refused`` unless all of them are stopped, or
         hibernated: then they lose their memory.
         """
-        self.interrupt(group, "the group was given up")
+        self.interrupt(group, "the group was released")
         async with self.log.turns[group]:
             record = self.log.group(group)
             if record.served and members is not None:
@@ -86,7 +86,7 @@ class GroupCopies:
             vms = [vm for vm in map(self.core.inventory.vms.get, sorted(numbers)) if vm is not None]
             for vm in vms if record.served else ():
                 if vm.state is not VmState.HIBERNATED:
-                    check_at_rest(vm, "only stopped VMs can be given up")
+                    check_at_rest(vm, "only stopped VMs can be released")
             with self.core.store.transaction():
                 if record.served:
                     for vm in vms:
@@ -145,14 +145,14 @@ class GroupCopies:
         number = next((each.snapshot for each in copy.vms if each.vm_number == vm.number), 0)
         image = self.incoming.instants.log.get(number)
         if image is None:
-            raise NotFound(f"the newest copy of group {group} has no VM {vm.title}")
+            raise NotFound(f"the latest copy of group {group} doesn't include VM {vm.title}")
         return self.clones.clone_image(vm, image, wanted, request_id, changes)
 
     # At both
 
     async def drop(self, group: str) -> None:
         """Delete all copies of a group here, with their VMs unless the group is served here."""
-        self.interrupt(group, "all copies of the group are deleted")
+        self.interrupt(group, "all copies of the group are being deleted")
         async with self.log.turns[group]:
             record = self.log.group(group)
             if record.added_volumes:
@@ -171,7 +171,7 @@ class GroupCopies:
 
         The record keeps its VMs, which may become copies again if the peer has taken them over.
         """
-        self.interrupt(group, "the group was ended")
+        self.interrupt(group, "the group was removed")
         async with self.log.turns[group]:
             record = self.log.group(group)
             if record.served:
@@ -186,7 +186,7 @@ class GroupCopies:
         """Give other names to the VMs that ran here until the peer took them over."""
         copies = self.log.group(group).copies
         for vm in dict.fromkeys(vm for copy in copies for vm in self.incoming.vms_of(copy)):
-            self.incoming.set_aside(vm, f"of group {group} runs at the other site")
+            self.incoming.set_aside(vm, f"in group {group} is running at the other site")
 
     def _keep_only(self, group: str, numbers: Collection[int]) -> None:
         """Take all VMs without one of the ``numbers`` out of the copies of a group."""

@@ -142,12 +142,12 @@ class Descriptions:
         if group not in config.port_groups or group == GATEWAY:
             known = ", ".join(name for name in config.port_groups if name != GATEWAY)
             raise InvalidInput(
-                f"there is no port group {group!r}; give --port-group {there}=NAME, with one of "
+                f"port group {group!r} not found; pass --port-group {there}=NAME, using one of "
                 f"{known}"
             )
         for name in card.security_groups:
             if name not in config.security_groups:
-                raise InvalidInput(f"there is no security group {name!r}; create it first")
+                raise InvalidInput(f"security group {name!r} not found; create it first")
         address = former.address if former is not None and stays else ""
         subnet, binding = config.port_groups[group].subnet, config.port_groups[group].binding
         # An address that the other datacenter has only assigned replaces none that the card has

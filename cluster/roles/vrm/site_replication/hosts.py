@@ -63,7 +63,7 @@ class HoldingHosts:
         requests = {host: pb.ReleaseGuestsRequest(hold=name) for host in self._requests("", guests)}
         replies = await self._ask(requests, lambda stub: stub.ReleaseGuests, HOLD)
         if not all(reply.held for reply in replies):
-            raise TooSlow("the hosts took too long to pause all VMs at once")
+            raise TooSlow("the hosts took too long to pause all the VMs together")
 
     def _requests(
         self, name: str, guests: Sequence[tuple[Host, VmSnapshot]]

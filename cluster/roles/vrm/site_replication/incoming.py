@@ -69,7 +69,7 @@ class IncomingCopies:
         """
         group, record = request.group, self.log.group(request.group)
         if record.served:
-            raise Refused(f"group {group} is served here")
+            raise Refused(f"group {group} is active at this site")
         common = [e for e in record.copies if e.HasField("id") and e.id in request.bases]
         common = [it for it in common if not any(vm.has_lost_volume for vm in self.vms_of(it))]
         base = common[-1] if common else pb.StoredCopy()
@@ -136,7 +136,8 @@ class IncomingCopies:
             there = self.core.inventory.vm_named(wanted.spec.name)
             if there is not None and there.number not in own:
                 raise InvalidInput(
-                    f"there is a VM {there.title} already; delete one of them, or leave it out"
+                    f"VM {there.title} already exists; delete one of the two, or leave it out of "
+                    "the group"
                 )
             before, spec = known.get(wanted.key), None
             vm = None if before is None else self.core.inventory.vms.get(before.vm_number)
@@ -245,7 +246,7 @@ class IncomingCopies:
                 self._keep(vm, "has snapshots")
                 continue
             if self._has_image(vm):
-                self._keep(vm, "has the image of linked clones or templates")
+                self._keep(vm, "holds the base image for linked clones or templates")
                 continue
             try:
                 self.core.hooks.check_deletable(vm)
@@ -270,13 +271,13 @@ class IncomingCopies:
 
     def _keep(self, vm: Vm, why: str) -> None:
         self.core.inventory.catalog.created([vm])
-        self.set_aside(vm, f"holds no copy any longer, and {why}")
+        self.set_aside(vm, f"no longer holds a copy, but {why}")
 
     def set_aside(self, vm: Vm, why: str) -> None:
         """Keep a VM under another name, since the other datacenter has the VM of its name."""
         title = vm.title
         self.core.inventory.catalog.configure(vm, self._with_free_name(vm.spec), unsure=False)
-        text = f"VM {title} {why}; it is kept as the stopped VM {vm.name}"
+        text = f"VM {title} {why}; it has been kept as stopped VM {vm.name}"
         self.core.events.emit_about(vm, Severity.WARNING, KEPT, text)
 
     # Steps
@@ -284,7 +285,9 @@ class IncomingCopies:
     def _incoming(self, request: pb.WriteCopyRequest | pb.CompleteCopyRequest) -> pb.StoredCopy:
         group, record = request.group, self.log.group(request.group)
         if (record.incoming.id, record.incoming.begun) != (request.copy, request.begun):
-            raise Refused(f"another copy of group {group} was begun, or this one is complete")
+            raise Refused(
+                f"another copy of group {group} has started, or this one is already complete"
+            )
         return record.incoming
 
     def vms_of(self, copy: pb.StoredCopy) -> list[Vm]:

@@ -105,7 +105,7 @@ class JointSnapshots:
         if vm.state is VmState.RUNNING and vm.host is not None:
             return vm.host
         if not _rests_otherwise(vm):
-            check_at_rest(vm, "copies are made of running, paused, hibernated and stopped VMs")
+            check_at_rest(vm, "only running, paused, hibernated or stopped VMs can be copied")
         return None
 
     async def _freeze(
@@ -129,10 +129,10 @@ class JointSnapshots:
         await self.freeze_resting(resting)
         for snapshot in snapshots:
             if snapshot.vm.epoch != snapshot.epoch or snapshot.vm.deleted:
-                raise Refused(f"VM {snapshot.vm.title} was started or lost meanwhile")
+                raise Refused(f"VM {snapshot.vm.title} was started or lost in the meantime")
         for snapshot in resting:
             if self._source(snapshot.vm, ours=True) is not None:
-                raise Refused(f"VM {snapshot.vm.title} went on meanwhile")
+                raise Refused(f"VM {snapshot.vm.title} resumed in the meantime")
         return instant_s
 
     async def bar_older_epochs(self, vms: Iterable[Vm]) -> None:

@@ -107,7 +107,7 @@ class OutgoingCopies:
         record = self.log.group(group)
         check_copyable(group, vms)
         if record.copies and not record.served:
-            raise Refused(f"group {group} is served at datacenter {peer.datacenter}")
+            raise Refused(f"group {group} is active in datacenter {peer.datacenter}")
         keys = self._keys(record, vms)
         snapshots, instant_s = await self.instants.take(vms, user_of(group), interruption)
         identity = pb.CopyId(
@@ -312,19 +312,19 @@ class OutgoingCopies:
 def check_copyable(group: str, vms: Sequence[Vm]) -> None:
     """Raise ``Refused`` if a VM can never be copied, with the reason."""
     if not vms:
-        raise Refused(f"group {group} has no VM")
+        raise Refused(f"group {group} has no VMs")
     for vm in vms:
         if vm.spec.fault_tolerance is not None or vm.pair is not None:
             why = (
-                f"VM {vm.title} has a standby on another host, which would not pause with it for "
-                f"a copy; run 'fusion vm unprotect {vm.name}' first"
+                f"VM {vm.title} has a standby on another host, which wouldn't be paused with it "
+                f"for a copy; run 'fusion vm unprotect {vm.name}' first"
             )
             raise Refused(blocked_by(ObstacleKind.SETTING, why))
         check_no_member(vm, NotForMembers.SITE)
         if vm.deleted:
             raise Refused(f"VM {vm.title} was deleted")
         if vm.state is VmState.CREATING:
-            raise Refused(f"VM {vm.title} is being created, or is a copy itself")
+            raise Refused(f"VM {vm.title} is still being created, or is itself a copy")
         if not vm.spec.volumes:
-            why = f"VM {vm.title} has no volume, so there is nothing to copy"
+            why = f"VM {vm.title} has no volumes, so there is nothing to copy"
             raise Refused(blocked_by(ObstacleKind.DISKS, why))

@@ -138,5 +138,5 @@ async def ask_once(
         if isinstance(error, _FINAL):
             raise next(kind for kind in _FINAL if isinstance(error, kind))(why) from None
         if failure.code() in NO_ANSWER:
-            raise PeerSilent(f"{peer.datacenter} does not answer") from None
+            raise PeerSilent(f"{peer.datacenter} is not responding") from None
         raise PeerSilent(why) from None

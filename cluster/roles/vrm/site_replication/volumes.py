@@ -54,8 +54,8 @@ class CopyVolumes:
             is_own = (found.vm is not None and found.vm.number in own) or str(found.id) in added
             if found.spec.name in wanted and not is_own:
                 raise InvalidInput(
-                    f"VM {wanted[found.spec.name]}: there is a volume {found.title} already; "
-                    "delete one of them"
+                    f"VM {wanted[found.spec.name]}: volume {found.title} already exists; delete "
+                    "one of the two"
                 )
 
     def has_snapshots(self, vm: Vm) -> bool:
@@ -116,8 +116,8 @@ class CopyVolumes:
         assert found.vm is not None
         if str(found.id) not in self.log.group(group).added_volumes:
             text = (
-                f"volume {found.title} is in no copy of group {group}, so it is detached from VM "
-                f"{found.vm.title}, and kept as {found.id}"
+                f"volume {found.title} is not in any copy of group {group}, so it was detached "
+                f"from VM {found.vm.title} and kept as {found.id}"
             )
             self.core.events.emit_about(found.vm, Severity.WARNING, KEPT, text)
         # A volume of the other datacenter may need its name.

@@ -50,13 +50,13 @@ class CopyAges:
             why = group.reason or group.other_problem or self.log.why_line_lags()
             text = (
                 f"group {group.name} has had no complete copy in the last "
-                f"{group.settings.interval_s:.0f} s, so its recovery point objective (RPO) "
-                f"is missed{f': {why}' if why else ''}"
+                f"{group.settings.interval_s:.0f} s, so it is missing its recovery point "
+                f"objective (RPO){f': {why}' if why else ''}"
             )
         elif group.seat.role is SiteRole.OVERTAKEN:
-            text = f"group {group.name} is not copied from here any longer"
+            text = f"group {group.name} is no longer replicated from this site"
         else:
-            text = f"group {group.name} has a copy within its interval again"
+            text = f"group {group.name} is meeting its RPO again"
         with self.core.store.transaction():
             group.late = late
             self.log.put(group)

@@ -48,13 +48,15 @@ class GroupEnds:
     def unprotect(self, group: SiteGroup, request_id: str, *, force: bool) -> Task:
         """End the replication of a group. Raises ``Refused``."""
         if not force or group.starts:
-            hint = "unprotect it there, or give --force to delete the copies here"
+            hint = "unprotect it there, or pass --force to delete the copies here"
             self.log.check_served(group, hint)
         role = group.seat.role
         if role in (SiteRole.ASKING, SiteRole.RELEASING):
-            raise Refused(f"group {group.name} is changing its site; wait, or cancel the failover")
+            raise Refused(
+                f"group {group.name} is moving between sites; wait, or cancel the failover"
+            )
         if role is not SiteRole.SERVING and not all(map(is_at_rest, self.log.vms(group))):
-            raise Refused(f"the VMs of group {group.name} are being stopped here; wait")
+            raise Refused(f"the VMs in group {group.name} are being stopped here; try again later")
         with self.core.store.transaction():
             task = self.core.tasks.open(UNPROTECT, group.name, group.name, request_id)
             if role is not SiteRole.SERVING:
@@ -70,7 +72,9 @@ class GroupEnds:
             if force:
                 await self._end_alone(task, group)
             else:
-                self.core.outcomes.fail(task, f"{failure}; give --force to end it here alone")
+                self.core.outcomes.fail(
+                    task, f"{failure}; pass --force to unprotect it at this site only"
+                )
             return
         await self._forget(group)
         self.core.tasks.succeed(task)
@@ -84,7 +88,9 @@ class GroupEnds:
     async def _end_alone(self, task: Task, group: SiteGroup) -> None:
         if group in self.log and not group.ended:
             if group.seat.role is not SiteRole.SERVING or group.starts:
-                self.core.outcomes.fail(task, f"group {group.name} has changed its site meanwhile")
+                self.core.outcomes.fail(
+                    task, f"group {group.name} moved to the other site in the meantime"
+                )
                 return
             with self.core.store.transaction():
                 group.members.ended_with = self.log.partner().name
@@ -111,7 +117,7 @@ class GroupEnds:
         if group is None:
             return
         if not rules.accepts_copy(group.seat, request.number) or self.copies.is_served(group.name):
-            raise Refused(f"{self.partner.here} does not follow in group {group.name}")
+            raise Refused(f"{self.partner.here} is not receiving copies of group {group.name}")
         self._remove(group)
         self.core.spawn(self._forget(group))  # it outlasts the request
 
@@ -152,4 +158,4 @@ class GroupEnds:
         if group is None or group.ended:
             self.core.tasks.succeed(task)
         else:
-            self.core.tasks.fail(task, f"{RESTARTED}; repeat the request")
+            self.core.tasks.fail(task, f"{RESTARTED}; try again")

@@ -69,7 +69,7 @@ class SiteFailovers:
         other = self._task_of(group)
         if other is not None:
             if not force:
-                raise Refused(f"task {other.id} takes group {group.name} over already")
+                raise Refused(f"task {other.id} is already taking over group {group.name}")
             self._add_mode(other, mode)
             group.changed.notify()
             return other
@@ -86,7 +86,8 @@ class SiteFailovers:
         if group.seat.role is not SiteRole.OVERTAKEN:
             site = self.log.partner().name
             raise Refused(
-                f"{site} has not taken group {group.name} by force, so there is nothing to discard"
+                f"{site} didn't take over group {group.name} by force, so there is nothing to "
+                "discard"
             )
         self.exchange.move(group, rules.discard(group.seat))
 
@@ -95,7 +96,7 @@ class SiteFailovers:
         self.core.tasks.check_cancellable(task)
         group = self.log.group(task.entity)
         if rules.may_start(group.seat):
-            raise Refused(f"group {group.name} is served here by now")
+            raise Refused(f"group {group.name} is now active at this site")
         with self.core.store.transaction():
             self._give_up(group)
             self.core.tasks.end_cancelled(task)
@@ -103,11 +104,11 @@ class SiteFailovers:
     def _check(self, group: SiteGroup, *, force: bool, discard: bool) -> None:
         site, role = self.log.partner().name, group.seat.role
         if rules.may_start(group.seat):
-            raise Refused(f"group {group.name} is served here already")
+            raise Refused(f"group {group.name} is already active at this site")
         if role is SiteRole.SERVING and not force:
             raise Refused(
-                f"group {group.name} was served here last, and {site} has not answered since; "
-                "--force starts it without that answer"
+                f"group {group.name} was last active at this site, and {site} hasn't responded "
+                "since; use --force to start it anyway"
             )
         if role is SiteRole.RELEASING and not force:
             raise Refused(
@@ -115,20 +116,20 @@ class SiteFailovers:
             )
         if group.other_ended and not force:
             raise Refused(
-                f"{site} has ended group {group.name}, and runs its VMs; discard the changes here, "
-                "and protect the VMs there again"
+                f"{site} has unprotected group {group.name} and is running its VMs; discard the "
+                "changes here, then protect the VMs there again"
             )
         if role is SiteRole.OVERTAKEN and not (force or discard):
             raise Refused(
-                f"this site has changes of group {group.name} that {site} lacks, since that took "
-                "over by force; 'fusion site fail-back' discards them, and --force goes on with "
-                "them here"
+                f"this site has changes to group {group.name} that {site} doesn't have, because "
+                "that site took over by force; 'fusion site fail-back' discards them, and --force "
+                "continues with them here"
             )
         if not self.copies.is_served(group.name) and self.copies.newest(group.name) is None:
             raise Refused(f"there is no complete copy of group {group.name} here yet")
         if self._awaits_new_copy(group):
             lost = some_of(self.copies.lost_vms(group.name))
-            raise Refused(f"the copy of {lost} here is lost; wait until {site} has sent a new one")
+            raise Refused(f"this site's copy of {lost} is lost; wait for {site} to send a new one")
 
     def _awaits_new_copy(self, group: SiteGroup) -> bool:
         """Return whether a lost copy can be replaced. If not, the intact VMs may start."""
@@ -144,7 +145,7 @@ class SiteFailovers:
     def _resume(self, task: Task) -> None:
         group = self.log.find(task.entity)
         if group is None:
-            self.core.tasks.fail(task, f"{RESTARTED}, and there is no group {task.entity}")
+            self.core.tasks.fail(task, f"{RESTARTED}, and group {task.entity} no longer exists")
             return
         group.ordered_s = task.started_s
         self.core.tasks.unlock(task)
@@ -175,31 +176,31 @@ class SiteFailovers:
     async def _await_start(self, task: Task, group: SiteGroup) -> None:
         recovery = self.recoveries.last(group.name)
         if recovery is None or recovery.served_s < task.started_s:
-            self.core.outcomes.succeed(task, f"group {group.name} is still served here")
+            self.core.outcomes.succeed(task, f"group {group.name} is still active at this site")
             return
         if recovery.kind == RecoveryKind.PLANNED:
             self.core.tasks.note_forced_stops(task, group.other_forced_stops)
-        self.core.tasks.set_wait_reason(task, "the VMs start")
+        self.core.tasks.set_wait_reason(task, "the VMs are starting")
         while recovery.ended_s < 0 and not recovery.problem:
             await group.changed.wait()
         if recovery.problem:
             why = group.reason if recovery.ended_s < 0 else ""
             self.core.outcomes.fail(task, why or f"group {group.name}: {recovery.problem}")
             return
-        lost = "nothing was lost"
+        lost = "with no data loss"
         if recovery.kind == RecoveryKind.FORCED:
             age_s = recovery.served_s - recovery.copy_s
-            lost = f"by force, without the changes at {self.log.partner().name} of the last "
+            lost = f"by force, without the changes made at {self.log.partner().name} in the last "
             lost += f"{age_s:.0f} s"
         if recovery.uncopied:
-            lost += f", and without {some_of(recovery.uncopied)}, which had no copy"
-        text = f"group {group.name} is served here, {lost}: {described(recovery)}"
+            lost += f", but without {some_of(recovery.uncopied)}, which had no copy"
+        text = f"group {group.name} is now active at this site, {lost}: {described(recovery)}"
         self.core.outcomes.succeed(task, text)
 
     def _go_on(self, task: Task, group: SiteGroup) -> str:
         """Do the next step towards serving a group; return why there is none, if so."""
         if group not in self.log:
-            return f"group {group.name} is not replicated any longer"
+            return f"group {group.name} is no longer replicated"
         site, seat, mode = self.log.partner().name, group.seat, _Mode.of(task)
         stuck = self._obstacle(group)
         if seat.role is SiteRole.OVERTAKEN and _Mode.DISCARD in mode and not stuck:
@@ -211,13 +212,13 @@ class SiteFailovers:
             if stuck or seat.role is SiteRole.OVERTAKEN or self._takes_back(group, mode):
                 self.exchange.move(group, rules.force(seat, first=group.first), by_force=True)
             elif seat.role is SiteRole.RELEASING:
-                return f"{site} has requested group {group.name} meanwhile"
+                return f"{site} requested group {group.name} in the meantime"
         elif seat.role in (SiteRole.RELEASING, SiteRole.OVERTAKEN) and not stuck:
-            return f"{site} has taken group {group.name} meanwhile"
+            return f"{site} took over group {group.name} in the meantime"
         elif stuck:
             return caused_by(
-                f"{stuck}. If it no longer serves the group, give --force: what came after the "
-                "last complete copy is lost then",
+                f"{stuck}. If it is no longer running the group, pass --force; any changes since "
+                "the last complete copy will be lost",
                 stuck,
             )
         elif (
@@ -246,7 +247,7 @@ class SiteFailovers:
         with self.core.store.transaction():
             self._add_mode(task, _Mode.ASKED)
             self.core.tasks.set_wait_reason(
-                task, "the other site stops the VMs, and sends the rest"
+                task, "the other site is stopping the VMs and sending the remaining changes"
             )
             self.exchange.move(group, rules.ask(group.seat, first=group.first))
         return ""
@@ -265,7 +266,8 @@ class SiteFailovers:
             return ""
         reasons = summary(lacking, len(vms)).replace("did not", "could not", 1)
         return caused_by(
-            f"the group stays where it is, since here {reasons}", *(each.reason for each in lacking)
+            f"the group stays where it is, because at this site {reasons}",
+            *(each.reason for each in lacking),
         )
 
     def _to_start(self, group: SiteGroup) -> list[Vm]:
@@ -276,7 +278,7 @@ class SiteFailovers:
         """Return why the other site does not release a group; empty while it may."""
         site, other = self.log.partner().name, group.other
         if self.exchange.silent:
-            return f"{site} does not answer"
+            return f"{site} is not responding"
         if other is not None and not other.number:
             return f"{site} does not have group {group.name}"
         if group.seat.role is SiteRole.ASKING and group.other_refused == group.seat.number:

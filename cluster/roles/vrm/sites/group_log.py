@@ -104,7 +104,7 @@ class SiteGroup:
     def loss(self) -> str:
         """Clause on the ``lost_vms``, if there are any."""
         vms = some_of(self.lost_vms)
-        return vms and f"the copy of {vms} was lost with the disks of its datastore"
+        return vms and f"the copy of {vms} was lost with its datastore's disks"
 
     @property
     def ended(self) -> bool:
@@ -147,9 +147,11 @@ class GroupLog:
         group = self._groups.get(name)
         if group is None or group.ended:
             hint = suggestion(
-                name, [each.name for each in self.replicated()], "'fusion site status' shows all"
+                name,
+                [each.name for each in self.replicated()],
+                "'fusion site status' shows all groups",
             )
-            raise NotFound(f"there is no group {name!r} here; {hint}")
+            raise NotFound(f"group {name!r} not found at this site; {hint}")
         return group
 
     def group_of(self, vm: Vm) -> SiteGroup | None:
@@ -165,7 +167,9 @@ class GroupLog:
     def partner(self) -> OtherSite:
         """Return the other site. Raises ``Refused`` if there is none."""
         if self.other is None:
-            raise Refused("this datacenter has no other site; pair two with 'fusion site pair'")
+            raise Refused(
+                "this datacenter isn't paired with another site; pair them with 'fusion site pair'"
+            )
         return self.other
 
     def why_line_lags(self) -> str:
@@ -179,11 +183,11 @@ class GroupLog:
         """Raise ``Refused`` unless a group is served here, and its start has ended."""
         site, name = self.partner().name, group.name
         if group.seat.role is not SiteRole.SERVING:
-            raise Refused(f"group {name} is served by {site}; {hint}")
+            raise Refused(f"group {name} is active at {site}; {hint}")
         if not group.seat.sure:
-            raise Refused(f"{site} may serve group {name} by now, and has not answered yet")
+            raise Refused(f"group {name} may now be active at {site}, which hasn't responded yet")
         if group.starts:
-            raise Refused(f"the VMs of group {name} are being started; wait, or cancel that task")
+            raise Refused(f"the VMs in group {name} are being started; wait, or cancel that task")
 
     # Changes, each stored before anything follows from it
 
@@ -282,9 +286,12 @@ def why_barred(group: SiteGroup, site: str) -> str:
     if may_start(seat):
         return ""
     if seat.role is SiteRole.SERVING:
-        return f"is in group {group.name}, which {site} may serve by now; it has been asked"
+        return (
+            f"is in group {group.name}, which may now be active at {site}; waiting for that site "
+            "to respond"
+        )
     if seat.role is SiteRole.OVERTAKEN:
         return f"is in group {group.name}, which {site} took over by force"
     if seat.role is SiteRole.RELEASING:
         return f"is in group {group.name}, which {site} is taking over"
-    return f"is in group {group.name}, which {site} serves"
+    return f"is in group {group.name}, which is active at {site}"

@@ -63,6 +63,6 @@ def free_vlan(config: NetworkConfig, switch: str) -> int:
             used.update(parse_vlans(group.vlans))
     free = [vlan for vlan in parse_vlans(config.switches[switch].vlans) if vlan not in used]
     if not any(free):
-        why = f"switch {switch} has no free VLAN for a separate network"
+        why = f"switch {switch} has no free VLAN for an isolated network"
         raise Refused(blocked_by(ObstacleKind.NETWORK, why))
     return max(free)

@@ -88,7 +88,7 @@ class Partner:
             reply = await method(stub)(request, timeout=self._limit_s)
         except grpc.aio.AioRpcError as failure:
             if failure.code() in NO_ANSWER:
-                raise SiteSilent(f"{site.name} does not answer") from failure
+                raise SiteSilent(f"{site.name} is not responding") from failure
             raise error_of(failure, site.name) from failure
         self.answered_s = self._clock.now()
         return reply

@@ -57,13 +57,13 @@ class GroupProtection:
     def pair(self, site: str, address: str, bandwidth_bps: float = 0.0) -> None:
         """Store the other site. Raises ``InvalidInput`` and ``Refused``."""
         if not site or site == self.partner.here:
-            raise InvalidInput(f"site: {site!r} is not another datacenter")
+            raise InvalidInput(f"site: must be another datacenter, not {site!r}")
         if not 0.0 <= bandwidth_bps < math.inf:
-            raise InvalidInput("bandwidth: give a rate such as 1Gbit/s")
+            raise InvalidInput("bandwidth: must be a rate, such as 1Gbit/s")
         other = self.log.other
         if other is not None and other.name != site and self.log.replicated():
             raise Refused(
-                f"{self.partner.here} replicates groups with {other.name}; unprotect them first"
+                f"{self.partner.here} is replicating groups with {other.name}; unprotect them first"
             )
         for group in self.log:
             if group.members.ended_with not in ("", site):
@@ -77,7 +77,7 @@ class GroupProtection:
         groups = ", ".join(group.name for group in self.log.replicated())
         if groups:
             raise Refused(
-                f"{site} and {self.partner.here} replicate {groups}; unprotect them first"
+                f"{site} and {self.partner.here} are replicating {groups}; unprotect them first"
             )
         self.log.pair(None)
         self.core.events.emit(Severity.INFO, PAIR, f"this site is no longer paired with {site}")
@@ -104,7 +104,9 @@ class GroupProtection:
             raise InvalidInput(f"{violation.place('group')}: {violation.sentence}")
         check_interval(request.interval_s)
         if name in self._protecting:
-            raise Refused(f"another request is protecting group {name}; wait")
+            raise Refused(
+                f"another request is already protecting group {name}; wait for it to finish"
+            )
         group, vms = self._checked(request)
         settings = pb.GroupSettings(
             interval_s=request.interval_s,
@@ -122,11 +124,11 @@ class GroupProtection:
             await self.copies.outgoing.check(name, vms, self.replication.peer(request.port_groups))
             await self.partner.store(stored)
         except (SiteSilent, PeerSilent) as silence:
-            raise Refused(f"{silence}, so that nothing can be copied there") from None
+            raise Refused(f"{silence}, so nothing can be copied there") from None
         finally:
             self._protecting.remove(name)
         if self._checked(request) != (group, vms):
-            raise Refused(f"the VMs of group {name} have changed meanwhile; repeat the request")
+            raise Refused(f"the VMs in group {name} changed in the meantime; try again")
         ids = pb.GroupMembers(ids=[vm.id for vm in vms])
         with self.core.store.transaction():
             if group is None:
@@ -138,7 +140,7 @@ class GroupProtection:
                 group.settings, group.members = settings, ids
                 group.urgent, group.reason = True, ""
                 self.log.put(group)
-            text = f"{len(vms)} VMs of group {name} are copied to {self.log.partner().name}"
+            text = f"{len(vms)} VMs in group {name} are now replicated to {self.log.partner().name}"
             self.core.events.emit(Severity.INFO, PROTECT, text, about=name)
         return group
 
@@ -148,7 +150,7 @@ class GroupProtection:
         if group is not None:
             self.log.check_served(group, "protect its VMs there")
         if not request.vms:
-            raise InvalidInput("vms: name the VMs, or give patterns such as 'web-*'")
+            raise InvalidInput("vms: specify VM names, or patterns such as 'web-*'")
         inventory = self.core.inventory
         names = members(request.vms, [vm.name for vm in inventory.vms.values()])
         members(request.order, names, "order")
@@ -156,12 +158,15 @@ class GroupProtection:
         for vm in vms:
             other = self.log.group_of(vm)
             if other is not None and other is not group:
-                raise Refused(f"VM {vm.title} is in group {other.name} already")
+                raise Refused(f"VM {vm.title} is already in group {other.name}")
         check_copyable(request.group, vms)
         for vm in vms:
             check_no_program(self.core, vm, NotWithProgram.SITE)
             if self.core.hooks.runs_vrm(vm):  # nothing could bring it back
-                why = f"VM {vm.title} stays at its site: the VRM runs in it; leave it out"
+                why = (
+                    f"VM {vm.title} runs the VRM, so it must stay at its site; leave it out of "
+                    "the group"
+                )
                 raise Refused(blocked_by(ObstacleKind.SETTING, why))
         used = {group_of(card) for vm in vms for card in cards_of(vm.spec).values()}
         mapped = [pair.here for pair in request.port_groups]
@@ -169,10 +174,10 @@ class GroupProtection:
             if name not in used:
                 known = ", ".join(sorted(used))
                 raise InvalidInput(
-                    f"port-group: no VM of the group is in {name!r}, only in {known}"
+                    f"port-group: none of the group's VMs are in {name!r}; they use {known}"
                 )
             if mapped.count(name) > 1:
-                raise InvalidInput(f"port-group: give one port group of {site} for {name}")
+                raise InvalidInput(f"port-group: specify one port group at {site} for {name}")
         return group, vms
 
     def store(self, request: pb.StoreGroupRequest) -> SiteGroup:
@@ -181,7 +186,7 @@ class GroupProtection:
         known = group is not None and rules.accepts_copy(group.seat, request.number)
         if not known and (group is not None or request.group in self._protecting):
             raise Refused(
-                f"{self.partner.here} has a group {request.group} that {site} does not serve"
+                f"{self.partner.here} has a group {request.group} that is not active at {site}"
             )
         settings = _seen_from_here(request.settings)
         if group is None or group.settings != settings:  # each copy repeats them, and copies go on
@@ -189,7 +194,7 @@ class GroupProtection:
         if group is None:
             for vm in filter(None, map(self.core.inventory.vm_named, settings.vms)):
                 raise Refused(
-                    f"{self.partner.here} has a VM {vm.title} of its own; delete one of them"
+                    f"{self.partner.here} already has its own VM {vm.title}; delete one of the two"
                 )
             group = SiteGroup(
                 request.group,
@@ -217,8 +222,8 @@ class GroupProtection:
         group = self.log.group_of(vm)
         if group is not None and vm.state is not VmState.CREATING:  # else it is an old copy
             why = (
-                f"VM {vm.title} is in group {group.name}, which is copied to another site; run "
-                "'fusion site protect' without it first, or 'fusion site unprotect'"
+                f"VM {vm.title} is in group {group.name}, which is replicated to another site; "
+                "first run 'fusion site protect' without it, or 'fusion site unprotect'"
             )
             raise Refused(blocked_by(ObstacleKind.SETTING, why))
 
@@ -226,8 +231,8 @@ class GroupProtection:
         group = self.log.group_of(vm)
         if group is not None:
             why = (
-                f"VM {vm.title} is in group {group.name}, and a standby would not pause with it "
-                "for copies to the other site; run 'fusion site protect' without it first"
+                f"VM {vm.title} is in group {group.name}, and a standby wouldn't be paused with "
+                "it for copies to the other site; first run 'fusion site protect' without it"
             )
             raise Refused(blocked_by(ObstacleKind.SETTING, why))
 
@@ -235,8 +240,9 @@ class GroupProtection:
         group = self.log.group_of(vm)
         if group is not None:
             why = (
-                f"VM {vm.title} is in group {group.name}, and other VMs would write to a shared "
-                "volume during copies to the other site; run 'fusion site protect' without it first"
+                f"VM {vm.title} is in group {group.name}, and other VMs could write to a shared "
+                "volume while it is being copied to the other site; first run 'fusion site "
+                "protect' without it"
             )
             raise Refused(blocked_by(ObstacleKind.SETTING, why))
 
@@ -244,9 +250,9 @@ class GroupProtection:
         """Raise ``Refused`` for a copy that would replace newer content, or changes made here."""
         group = self.log.find(name)
         if group is None and self.log.other is not None:
-            raise Refused(f"there is no group {name}")
+            raise Refused(f"group {name} not found")
         if group is not None and not rules.accepts_copy(group.seat, number):
-            raise Refused(f"copies of group {name} are not taken now")
+            raise Refused(f"copies of group {name} are not being accepted right now")
 
 
 def _seen_from_here(settings: pb.GroupSettings) -> pb.GroupSettings:

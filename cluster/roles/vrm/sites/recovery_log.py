@@ -87,4 +87,4 @@ def described(recovery: Recovery) -> str:
         f"{some_of(step.vms)} after {step.answered_s - recovery.began_s:.0f} s"
         for step in recovery.steps
     ]
-    return f"answers came from {', then '.join(steps)}" if steps else "no VM is to run"
+    return f"responses came from {', then '.join(steps)}" if steps else "no VMs need to run"

@@ -69,16 +69,16 @@ class RecoveryTests:
         Raises ``InvalidInput`` and ``Refused``.
         """
         if not 0.0 <= keep_s <= LONGEST_S:
-            raise InvalidInput("keep: the VMs of a test can be kept for up to a day")
+            raise InvalidInput("keep: test VMs can be kept for a day at most")
         site, copy = self.log.partner().name, self.copies.newest(group.name)
         if group.seat.role is SiteRole.SERVING:
-            raise Refused(f"group {group.name} is served here; test its copies at {site}")
+            raise Refused(f"group {group.name} is active at this site; test its copies at {site}")
         if group.seat.role is not SiteRole.FOLLOWING or self.copies.is_served(group.name):
-            raise Refused(f"group {group.name} is changing its site; test it once copies arrive")
+            raise Refused(f"group {group.name} is moving between sites; test it once copies arrive")
         if copy is None:
             raise Refused(f"there is no complete copy of group {group.name} here yet")
         if (other := self._task_of(group)) is not None:
-            raise Refused(f"task {other.id} tests group {group.name} already")
+            raise Refused(f"task {other.id} is already testing group {group.name}")
         with self.core.store.transaction():
             task = self.core.tasks.open(TEST, group.name, group.name, request_id)
             self.core.tasks.unlock(task)
@@ -90,7 +90,7 @@ class RecoveryTests:
                 copy_s=copy.instant_s,
             )
         if self._vms(task) or self.networks.names(_prefix(task)):  # they would be removed
-            why = f"there are names that begin with {_prefix(task)}; repeat the request"
+            why = f"names starting with {_prefix(task)} are already in use; try again"
             self._end(task, recovery, why)
         else:
             self.core.spawn(self._carry_out(task, group, recovery, keep_s))
@@ -101,7 +101,7 @@ class RecoveryTests:
         task = self._task_of(group)
         if task is None:
             return
-        self._call_off(task, "a change of the group")
+        self._call_off(task, "a change to the group")
         with suppress(TimeoutError):
             async with self.core.clock.timeout(None if patient else WAY * self.core.interval_s):
                 await self.core.tasks.wait_until_ended(task)
@@ -122,7 +122,7 @@ class RecoveryTests:
         """Return clones of the VMs of the newest copy that are to run, by the names of these."""
         copy, prefix = self.copies.newest(group.name), _prefix(task)
         if copy is None or self.copies.is_served(group.name):
-            raise Refused("there is no copy any longer")
+            raise Refused("the copy no longer exists")
         recovery.copy_s, orders = copy.instant_s, dict[str, Task]()
         for vm in copy.vms:
             if vm.name in group.settings.stopped:
@@ -169,7 +169,9 @@ class RecoveryTests:
     async def _keep(self, task: Task, keep_s: float) -> None:
         until_s = self.core.clock.now() + keep_s
         while task not in self._called_off and (left_s := until_s - self.core.clock.now()) > 0:
-            self.core.tasks.set_wait_reason(task, f"VMs {_prefix(task)}* run; cancel to end that")
+            self.core.tasks.set_wait_reason(
+                task, f"VMs {_prefix(task)}* are running; cancel the task to end the test"
+            )
             await self.core.clock.sleep(min(left_s, self.core.interval_s))
 
     async def _remove(self, task: Task, recovery: Recovery | None, why: str) -> None:
@@ -197,7 +199,7 @@ class RecoveryTests:
             left = left or str(refusal)
         if left:
             self._called_off.pop(task, None)
-            why = f"not everything called {_prefix(task)}* could be removed: {left}"
+            why = f"not everything named {_prefix(task)}* could be removed: {left}"
         self._end(task, recovery, why)
 
     async def _end_clone_orders(self, task: Task) -> None:
@@ -226,9 +228,9 @@ class RecoveryTests:
                 )
             else:
                 text = (
-                    f"group {task.entity} was started from a copy that was "
-                    f"{recovery.began_s - recovery.copy_s:.0f} s old, in a separate network: "
-                    f"{described(recovery)}; all of them are removed"
+                    f"group {task.entity} was started in an isolated network, from a copy that "
+                    f"was {recovery.began_s - recovery.copy_s:.0f} s old: {described(recovery)}; "
+                    "the test VMs have been removed"
                 )
                 self.core.outcomes.succeed(task, text)
 
@@ -257,7 +259,7 @@ class RecoveryTests:
         async def remove() -> None:
             await self.core.clock.sleep(self.core.interval_s)  # for hosts to report their VMs
             await group_start.settle(vms)
-            await self._remove(task, recovery, f"{RESTARTED}; repeat the request")
+            await self._remove(task, recovery, f"{RESTARTED}; try again")
 
         self.core.spawn(remove())
 

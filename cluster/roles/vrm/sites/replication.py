@@ -174,7 +174,7 @@ class Replication:
             if group.seat.role not in (SiteRole.SERVING, SiteRole.RELEASING):
                 self.copies.interrupt(group.name, "the group was taken over")
             elif self.exchange.silent and self.exchange.silent_s > GIVE_UP_S:
-                self.copies.interrupt(group.name, f"{self.log.partner().name} does not answer")
+                self.copies.interrupt(group.name, f"{self.log.partner().name} is not responding")
             await next_change(self.core, group, self.core.interval_s)
 
     def _has_started(self, group: SiteGroup) -> bool:
@@ -185,9 +185,9 @@ class Replication:
         """Return why the other site cannot take a copy now, if that is known."""
         site = self.log.partner().name
         if self.exchange.silent:
-            return f"{site} does not answer"
+            return f"{site} is not responding"
         if group.other is not None and group.other.role in (SiteRole.OVERTAKEN, SiteRole.SERVING):
-            return f"{site} keeps its own changes until they are discarded there"
+            return f"{site} is keeping its own changes until you discard them there"
         return ""
 
 

@@ -163,7 +163,7 @@ class SeatExchange:
         group.forced_stops = ()
         recovery = self.recoveries.under_way(group.name)
         if recovery is not None:
-            self.recoveries.end(recovery, "another failover came before all VMs had started")
+            self.recoveries.end(recovery, "another failover began before all VMs had started")
 
     def _begin_serving(self, group: SiteGroup, seat: GroupSeat, *, by_force: bool) -> None:
         now_s, copy = self.core.clock.now(), self.copies.newest(group.name)
@@ -185,12 +185,13 @@ class SeatExchange:
         site = self.log.partner().name
         role = group.seat.role
         text = {
-            SiteRole.SERVING: f"group {group.name} is served here",
-            SiteRole.FOLLOWING: f"group {group.name} is served by {site}, and copied here",
+            SiteRole.SERVING: f"group {group.name} is active at this site",
+            SiteRole.FOLLOWING: f"group {group.name} is active at {site} and replicated to this "
+            "site",
             SiteRole.ASKING: f"{site} was asked to release group {group.name}",
-            SiteRole.RELEASING: f"{site} takes over group {group.name}",
-            SiteRole.OVERTAKEN: f"{site} took over group {group.name} by force: changes that only "
-            "this site has remain until an operator discards them",
+            SiteRole.RELEASING: f"{site} is taking over group {group.name}",
+            SiteRole.OVERTAKEN: f"{site} took over group {group.name} by force: changes that "
+            "exist only at this site are kept until an operator discards them",
         }[role]
         if role is SiteRole.OVERTAKEN:
             self.core.events.emit(Severity.WARNING, OVERTAKEN, text, about=group.name)

@@ -100,8 +100,8 @@ class GroupServing:
         def stuck(why: str) -> None:
             recovery.problem = why
             text = caused_by(
-                f"group {group.name} is served here, but {why}; task {task.id} keeps trying, and "
-                "later VMs wait unless it is cancelled",
+                f"group {group.name} is active at this site, but {why}; task {task.id} will keep "
+                "trying, and later VMs will wait unless you cancel it",
                 why,
             )
             with self.core.store.transaction():
@@ -129,7 +129,9 @@ class GroupServing:
                 self.core.tasks.end_cancelled(task, by="a later failover")
                 return
             self._end(group, recovery, "")
-            self.core.outcomes.succeed(task, f"group {group.name} runs here: {described(recovery)}")
+            self.core.outcomes.succeed(
+                task, f"group {group.name} is running at this site: {described(recovery)}"
+            )
 
     def _bound_s(self, recovery: Recovery) -> float:
         """Return the time that the takeover may have taken."""

@@ -151,4 +151,4 @@ def _can_start(vm: Vm) -> bool:
 
 def _without_answer(vms: Sequence[Vm]) -> str:
     states = [f"{vm.name} ({vm.state})" for vm in vms]
-    return f"there is no answer from {some_of(states)}"
+    return f"there is no response from {some_of(states)}"

@@ -48,7 +48,7 @@ class GroupStop:
         while wanted() and (left := [vm for vm in vms if vm.image_epoch or not is_at_rest(vm)]):
             overdue_s = {vm: limits.overdue_s(vm.spec, vm.state, clock.now()) for vm in left}
             if stuck := [f"{vm.name} ({vm.state})" for vm in left if overdue_s[vm] > PATIENCE_S]:
-                raise Refused(f"VMs do not stop: {some_of(stuck)}")
+                raise Refused(f"some VMs failed to stop: {some_of(stuck)}")
             for vm in left:
                 if vm.state is VmState.HIBERNATED:
                     with suppress(Refused), vm.holds.unbarred():

@@ -59,7 +59,7 @@ def build(
     core.published.serve(VmSnapshotsService(core, snapshots, log))
     core.published.gauge(
         "fusion_vrm_snapshots",
-        "Snapshots of VMs by state, with memory or without",
+        "VM snapshots by state, with or without memory",
         log.totals,
         "state",
         "memory",

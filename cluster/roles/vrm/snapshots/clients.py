@@ -131,5 +131,5 @@ class SnapshotHosts:
         except grpc.aio.AioRpcError as failure:
             error = error_of(failure)
             if isinstance(error, NotFound):
-                raise NotFound(f"host {host.name} no longer stores its memory") from None
+                raise NotFound(f"host {host.name} is no longer saving its memory") from None
             return None

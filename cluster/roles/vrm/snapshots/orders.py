@@ -51,9 +51,14 @@ class SnapshotOrders:
         """Raise ``Refused`` while an order about a snapshot of ``vm`` is under way."""
         task = self._under_way(vm.number)
         if task is not None:
-            raise Refused(f"VM {vm.title} is busy with task {task.id} ({task.kind}); wait")
+            raise Refused(
+                f"VM {vm.title} is busy with task {task.id} ({task.kind}); wait for it to finish"
+            )
         if vm.number in self._hidden:
-            raise Refused(f"VM {vm.title} is being copied by a clone, template or export; wait")
+            raise Refused(
+                f"VM {vm.title} is being copied for a clone, template or export; wait for that to "
+                "finish"
+            )
 
     async def wait_for_instant(self, vm: Vm) -> None:
         """Return when no snapshot of ``vm`` is being taken for another site, which is brief."""
@@ -114,7 +119,7 @@ class SnapshotOrders:
                 task = self.task_of(snapshot)
                 if task is not None:
                     silent = isinstance(failure, ArrayUnavailable)
-                    why = f"waits for storage {array}" if silent else str(failure)
+                    why = f"waiting for storage {array}" if silent else str(failure)
                     self.core.tasks.set_wait_reason(task, why)
             await self.core.clock.sleep(self.retry_s)
 

@@ -66,20 +66,26 @@ class SnapshotRestores:
         check_not_migrating(vm, self.core.migrations)
         vm.holds.check(vm.title, Hold.CHANGE)
         if vm.has_lost_volume:
-            raise Refused(f"VM {vm.title} cannot return: {vm.unserved}, with its snapshots")
+            raise Refused(
+                f"VM {vm.title} can't be restored: {vm.unserved}, along with its snapshots"
+            )
         if not memory:
-            check_at_rest(vm, "stop it first: what it has written since would be undone")
+            check_at_rest(
+                vm,
+                "stop it first, because everything it has written since the snapshot would be "
+                "undone",
+            )
             return
         if vm.state not in _RESTORABLE:
-            raise Refused(f"VM {vm.title} is {vm.state}; wait until it runs or is stopped")
+            raise Refused(f"VM {vm.title} is {vm.state}; wait until it is running or stopped")
         if vm.failing_over or vm.recovering or vm.operation is not None:
-            raise Refused(f"VM {vm.title} is about to change its state; wait for the end of that")
+            raise Refused(f"VM {vm.title} is about to change state; wait until it has")
         check_unprotected(vm)
         other = ", ".join(changed_hardware(vm.spec, snapshot.spec or vm.spec))
         if other:
             raise Refused(
-                f"VM {vm.title} has other settings than in snapshot {snapshot.name}, which its "
-                f"memory needs: {other}; set them back, or restore only its disks "
+                f"VM {vm.title} no longer has the settings that the memory in snapshot "
+                f"{snapshot.name} requires: {other}; change them back, or restore only the disks "
                 f"('fusion vm snapshot restore {vm.name} {snapshot.name} --without-memory')"
             )
 
@@ -95,7 +101,7 @@ class SnapshotRestores:
             reason = reason or str(refusal)
         if reason:
             self.core.outcomes.fail(
-                task, caused_by(f"VM {vm.title} stays as it is: {reason}", reason), vm
+                task, caused_by(f"VM {vm.title} was not changed: {reason}", reason), vm
             )
             with suppress(FusionError):
                 await self._follow_data(snapshot, DataStep.GIVE_UP)
@@ -117,9 +123,9 @@ class SnapshotRestores:
             for array in snapshot.arrays:
                 use = (await self.arrays.uses(array, vm.number)).get(snapshot.number)
                 if use is None:
-                    return f"storage {array} has no piece of it"
+                    return f"storage {array} doesn't have any of the snapshot's data"
                 if memory and array == vm.spec.arrays[0] and not use.memory:
-                    return f"storage {array} does not have all of its memory"
+                    return f"storage {array} is missing some of its memory"
             await self._follow_data(snapshot, DataStep.PREPARE)
         except FusionError as failure:
             return str(failure)
@@ -162,7 +168,7 @@ class SnapshotRestores:
         if not image_epoch:
             with self.core.store.transaction():
                 self.log.set_state(snapshot, SnapshotState.READY)
-                text = f"VM {vm.title} is as it was in snapshot {snapshot.name}"
+                text = f"VM {vm.title} was restored to snapshot {snapshot.name}"
                 self.core.outcomes.succeed(task, text, vm)
             vm.holds.drop(task)
             return
@@ -185,10 +191,10 @@ class SnapshotRestores:
         except FusionError as refusal:
             reason = str(refusal)
         if reason:
-            why = f"VM {vm.title} is as it was in snapshot {snapshot.name}, and did not wake"
+            why = f"VM {vm.title} was restored to snapshot {snapshot.name}, but failed to wake"
             self.core.outcomes.fail(task, caused_by(f"{why}: {reason}", reason), vm)
         else:
-            text = f"VM {vm.title} continues from snapshot {snapshot.name}"
+            text = f"VM {vm.title} resumed from snapshot {snapshot.name}"
             self.core.outcomes.succeed(task, text, vm)
 
     async def _hand_over(self, snapshot: VmSnapshot, image_epoch: int) -> None:
@@ -196,7 +202,10 @@ class SnapshotRestores:
         vm = snapshot.vm
         reply = await self.home_arrays.hand_over(vm, snapshot.epoch, image_epoch)
         if not reply.granted:
-            raise Refused(f"VM {vm.title} has epoch {reply.epoch} on its array, and not an image")
+            raise Refused(
+                f"VM {vm.title} is at epoch {reply.epoch} on its array, and has no memory image "
+                "there"
+            )
 
 
 def check_at_rest(vm: Vm, hint: str) -> None:
@@ -204,4 +213,4 @@ def check_at_rest(vm: Vm, hint: str) -> None:
     if vm.state is not VmState.STOPPED:
         raise Refused(f"VM {vm.title} is {vm.state}; {hint}")
     if vm.failing_over or vm.recovering or vm.operation is not None or vm.host is not None:
-        raise Refused(f"VM {vm.title} may be about to start; wait until it runs or is stopped")
+        raise Refused(f"VM {vm.title} may be about to start; wait until it is running or stopped")

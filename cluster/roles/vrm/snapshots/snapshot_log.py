@@ -139,10 +139,10 @@ class SnapshotLog:
         if snapshot is None and name in names:
             raise Refused(f"snapshot {name} of VM {vm.title} is being deleted; choose another")
         if snapshot is None:
-            hint = suggestion(name, names, "'fusion vm snapshot list' shows all")
+            hint = suggestion(name, names, "'fusion vm snapshot list' shows all snapshots")
             raise NotFound(f"VM {vm.title} has no snapshot {name!r}; {hint}")
         if snapshot.state is not SnapshotState.READY:
-            raise Refused(f"{snapshot.title} is {snapshot.state}; wait for the end of that")
+            raise Refused(f"{snapshot.title} is {snapshot.state}; wait for that to finish")
         return snapshot
 
     # The tree

@@ -63,7 +63,9 @@ class VmSnapshots:
         """
         check_snapshot_name(name)
         if self.log.named(vm, name) is not None:
-            raise InvalidInput(f"name: VM {vm.title} has a snapshot {name} already; choose another")
+            raise InvalidInput(
+                f"name: VM {vm.title} already has a snapshot named {name}; choose another name"
+            )
         host = self._check_source(vm, memory=memory)
         flushes = consistent and host is not None and not memory
         with self.core.store.transaction():
@@ -74,7 +76,8 @@ class VmSnapshots:
             self.core.tasks.unlock(task)
             if memory and should_be_idle(vm.spec):
                 text = (
-                    f"VM {vm.title} should be idle now: it has {len(vm.spec.vnics)} network cards"
+                    f"VM {vm.title} should be idle during the snapshot, because it has "
+                    f"{len(vm.spec.vnics)} NICs"
                 )
                 self.core.events.emit_about(vm, Severity.INFO, ADVICE, text, task=task)
         self.core.spawn(self._create(snapshot, task, host))
@@ -101,7 +104,7 @@ class VmSnapshots:
             vm.holds.drop(task)
         if reason:
             self.release(snapshot, user)
-            raise Refused(caused_by(f"no snapshot could be taken: {reason}", reason))
+            raise Refused(caused_by(f"failed to take a snapshot: {reason}", reason))
         self.log.complete(snapshot)
         return snapshot
 
@@ -150,7 +153,7 @@ class VmSnapshots:
         snapshot = self.log.ready(vm, name)
         users = self.log.references.described(snapshot.number)
         if users:
-            raise Refused(f"{snapshot.title} is the image of {users}; delete those first")
+            raise Refused(f"{snapshot.title} is the base image for {users}; delete those first")
         with self.core.store.transaction():
             task = self.orders.open(DELETE, snapshot, request_id)
             self.log.set_state(snapshot, SnapshotState.DELETING)
@@ -188,20 +191,20 @@ class VmSnapshots:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,
-                    f"VM {vm.title} has no volume, so there is nothing to take a snapshot of",
+                    f"VM {vm.title} has no volumes, so there is nothing to snapshot",
                 )
             )
         if vm.state is not VmState.RUNNING or vm.host is None:
             if memory:
-                raise Refused(f"VM {vm.title} is {vm.state}; only running VMs have memory to store")
-            check_at_rest(vm, "a snapshot is taken of running and stopped VMs")
+                raise Refused(f"VM {vm.title} is {vm.state}; only running VMs have memory to save")
+            check_at_rest(vm, "only running or stopped VMs can be snapshotted")
             return None
         if memory and vm.spec.passthrough_gpu:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DEVICE,
-                    f"VM {vm.title} uses the GPU {vm.spec.gpu} of its host, whose memory cannot be "
-                    "stored; take a snapshot without memory",
+                    f"VM {vm.title} uses its host's {vm.spec.gpu} GPU, and GPU memory can't be "
+                    "saved; take a snapshot without memory",
                 )
             )
         if memory:
@@ -229,7 +232,7 @@ class VmSnapshots:
                 self.core.outcomes.end_cancelled(task, f"{snapshot.title} was cancelled", vm)
             else:
                 self.core.outcomes.fail(
-                    task, caused_by(f"there is no {snapshot.title}: {reason}", reason), vm
+                    task, caused_by(f"failed to take {snapshot.title}: {reason}", reason), vm
                 )
         self.core.spawn(self.orders.drop(snapshot))
 
@@ -251,7 +254,7 @@ class VmSnapshots:
             vm.holds.take(task, Hold.PLACE)
             self.core.spawn(self.restores.finish(snapshot, task))
         else:
-            self.core.outcomes.fail(task, f"{RESTARTED} before the end; repeat the request", vm)
+            self.core.outcomes.fail(task, f"{RESTARTED} before the task finished; try again", vm)
 
     def finish_deletions(self) -> None:
         """Drop the snapshots that were being taken or deleted when the VRM ended."""

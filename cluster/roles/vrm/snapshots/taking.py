@@ -59,7 +59,7 @@ class SnapshotTaking:
             if gap_s is None:
                 return snapshot, reason
             if task is not None:
-                self.core.tasks.set_wait_reason(task, f"waits for another attempt: {reason}")
+                self.core.tasks.set_wait_reason(task, f"waiting to retry: {reason}")
             await self.core.clock.sleep(gap_s)
             if snapshot.state is not SnapshotState.CREATING:
                 return snapshot, CANCELLED
@@ -101,7 +101,9 @@ class SnapshotTaking:
                 await self.arrays.take(array, snapshot)
         except Refused:
             if vm.epoch != snapshot.epoch:
-                raise Refused("the VM was started before all arrays had taken it") from None
+                raise Refused(
+                    "the VM was started before all arrays had taken the snapshot"
+                ) from None
             raise
 
     async def _wait_for_memory(
@@ -111,7 +113,7 @@ class SnapshotTaking:
         while snapshot.state is SnapshotState.CREATING:
             lost = host.state is HostState.FAULTY or host.incarnation != incarnation
             if lost or host.incarnation <= host.ended or snapshot.vm.epoch != snapshot.epoch:
-                raise Refused(f"host {host.name} lost the VM before its memory was stored")
+                raise Refused(f"host {host.name} lost the VM before its memory was saved")
             progress = await self.hosts.follow(host, snapshot)
             if progress is None:
                 await self.core.clock.sleep(self.core.interval_s)

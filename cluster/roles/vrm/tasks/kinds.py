@@ -35,7 +35,7 @@ class TaskKinds:
     def register(self, name: str, resume: Resume, cancel: Cancel | None = None) -> None:
         """Add a kind. ``resume`` is called within a transaction, before any agent has reported."""
         if name in self._kinds:
-            raise ValueError(f"there is a kind of task {name!r} already")
+            raise ValueError(f"task kind {name!r} already exists")
         self._kinds[name] = TaskKind(name, resume, cancel)
 
     def find(self, name: str) -> TaskKind | None:

@@ -137,7 +137,7 @@ class Tasks:
         if task is None:
             if len(self._tasks) >= KEPT and digits.isdecimal() and int(digits) < max(self._tasks):
                 raise NotFound(f"task {identity} is no longer kept; only the last {KEPT:,} are")
-            raise NotFound(f"there is no task {identity!r}; 'fusion task list' shows all")
+            raise NotFound(f"task {identity!r} not found; 'fusion task list' shows all tasks")
         return task
 
     def recall(self, identity: str, kind: str, entity: str, entity_name: str) -> Task:
@@ -275,9 +275,11 @@ class Tasks:
     def check_cancellable(self, task: Task) -> None:
         """Raise ``Refused`` if it is too late to cancel ``task``."""
         if task.ended:
-            raise Refused(f"task {task.id} has {task.status} already")
+            raise Refused(f"task {task.id} has already finished ({task.status})")
         if not task.cancellable:
-            raise Refused(f"task {task.id} ({task.kind}) is under way and cannot be cancelled now")
+            raise Refused(
+                f"task {task.id} ({task.kind}) is in progress and can't be cancelled at this stage"
+            )
 
     def end_cancelled(self, task: Task, completed: str = "", *, by: str = "the operator") -> None:
         """End a task that was cancelled; ``completed`` is the part that stays done."""
@@ -288,7 +290,7 @@ class Tasks:
         task.cancellable = False
         task.ended_s = self.clock.now()
         if task.forced_stops:
-            forced = f"stopped by force: {some_of(task.forced_stops.splitlines())}"
+            forced = f"force-stopped: {some_of(task.forced_stops.splitlines())}"
             reason = caused_by(f"{reason}; {forced}", reason) if reason else forced
         self._set_status(task, status, reason)
 

@@ -135,7 +135,7 @@ class BootNeeds:
                 await self.agents.end_boot_wait(vm.host, vm, gives_up=bool(lacking))
                 if lacking:
                     needs = format_needs(lacking)
-                    text = f"VM {vm.title} has given up waiting for {needs}; reboot it"
+                    text = f"VM {vm.title} gave up waiting for {needs}; reboot it"
                     self.core.events.emit_about(vm, Severity.ERROR, "vm.guest-fault", text)
         self.core.hooks.waits_changed()
         await self.core.clock.sleep(self.core.interval_s)
@@ -166,8 +166,8 @@ class BootNeeds:
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         if self._ending:
-            conditions.busy_with("a guest ends the wait for its needs")
+            conditions.busy_with("a guest is about to stop waiting for the VMs it needs")
         for vm in self._waiting():
             left_s = self._gives_up_s(vm) - self.core.clock.now()
             if left_s < math.inf:
-                conditions.expect("a guest waits for its needs", left_s)
+                conditions.expect("a guest is waiting for the VMs it needs", left_s)

@@ -86,7 +86,7 @@ def build(
     core.published.show(lifecycle, Autostart(core, resync, repeated_starts))
     core.published.gauge(
         "fusion_vrm_vms_to_restart",
-        "VMs with settings that they get at their next restart",
+        "VMs with pending settings that apply at the next restart",
         lambda: configuration.waiting,
     )
     return VmParts(starter, volumes, configuration, lifecycle, repeated_starts)

@@ -147,8 +147,8 @@ class VmConfiguration:
         """Return which ``fields`` of a VM on a host change now. Raises ``Refused``."""
         if vm.state is not VmState.RUNNING:
             raise Refused(
-                f"{fields[0]}: VM {vm.title} is {vm.state}, and only running and stopped VMs "
-                "change their size; wait, or add --at-restart"
+                f"{fields[0]}: VM {vm.title} is {vm.state}, and only running or stopped VMs can "
+                "be resized; wait, or add --at-restart"
             )
         return split(vm.title, vm.spec, after, fields)
 
@@ -182,7 +182,7 @@ class VmConfiguration:
             what = self._described(vm, changed or ["hibernation"])
             if definition is not None:
                 self.core.inventory.definitions.save(vm.number, definition)
-                what = what if changed else "new definition by a client"
+                what = what if changed else "definition updated by a client"
             self.core.tasks.succeed(task)
             text = f"VM {vm.title}: {what}"
             self.core.events.emit_about(vm, Severity.INFO, RECONFIGURE, text, task=task)
@@ -200,19 +200,24 @@ class VmConfiguration:
             raise Refused(
                 blocked_by(
                     ObstacleKind.PINNED,
-                    f"VM {vm.title} belongs to host {vm.spec.pinned_to}, so it gets no other",
+                    f"VM {vm.title} belongs to host {vm.spec.pinned_to}, so it can't be assigned "
+                    "to another",
                 )
             )
         if vm.awaits_host and spec.counted_bytes > vm.spec.counted_bytes:
-            raise Refused(f"VM {vm.title} returns with its host at its present size; stop it first")
+            raise Refused(
+                f"VM {vm.title} will restart with its host at its current size; stop it first"
+            )
         if spec.disk_timeout_s:
             check_no_program(self.core, vm, NotWithProgram.DISK_TIMEOUT)
         check_needs(self.core, spec, vm)
         self._check_free(vm)
         if vm.state is VmState.HIBERNATED:
-            raise Refused(f"VM {vm.title} is hibernated with its present settings; wake it first")
+            raise Refused(f"VM {vm.title} is hibernated with its current settings; wake it first")
         if vm.state is VmState.UNKNOWN:
-            raise Refused(f"VM {vm.title} is unknown; wait until its host reports again")
+            raise Refused(
+                f"the state of VM {vm.title} is unknown; wait until its host reports again"
+            )
         # A VM that waits for its restart is about to start with the present values.
         state = VmState.FAULT_RESUMING if vm.failing_over else vm.state
         check_changeable(vm.title, changed_fields(vm.spec, spec), state)
@@ -253,7 +258,9 @@ class VmConfiguration:
         try:
             self._check_possible(later)
         except InvalidInput as error:
-            raise InvalidInput(f"after the next restart, for which changes wait: {error}") from None
+            raise InvalidInput(
+                f"after the next restart, when pending changes apply: {error}"
+            ) from None
 
     async def _apply(self, vm: Vm, before: VmSpec, task: Task) -> None:
         changed = stated_fields(before, vm.spec)
@@ -322,7 +329,7 @@ class VmConfiguration:
         try:
             await self._send(vm)
         except FusionError as error:
-            message = f"CPU settings of VM {vm.title} have yet to reach its host: {error}"
+            message = f"the CPU settings for VM {vm.title} haven't reached its host yet: {error}"
             self.core.events.emit_about(vm, Severity.WARNING, "vm.set-cpu", message)
 
 

@@ -20,7 +20,7 @@ from fusion.spec import PlannedVm
 #: Kind of the tasks of VM groups.
 KIND = "vm.deploy"
 
-WAITS_FOR = "waits until all hosts are up"
+WAITS_FOR = "waiting for all hosts to come up"
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,16 +140,19 @@ class GroupDeployment:
         planned = [vm.spec for vm in deployment.vms]
         for spec in planned:
             if self.core.inventory.vm_named(spec.name):
-                raise Refused(f"there is a VM named {spec.name} already")
+                raise Refused(f"a VM named {spec.name} already exists")
         specs = [self.volumes.on_open_datastores(spec) for spec in planned]
         changes = {
-            f"{old.datastore} is replaced by {new.datastore}": None
+            f"{old.datastore} was replaced by {new.datastore}": None
             for before, after in zip(planned, specs, strict=True)
             for old, new in zip(before.volumes, after.volumes, strict=True)
             if old.datastore != new.datastore
         }
         for change in changes:
-            text = f"VM group {deployment.group}: datastore {change}, as it admits no new volumes"
+            text = (
+                f"VM group {deployment.group}: datastore {change}, because it doesn't accept new "
+                "volumes"
+            )
             self.core.events.emit(Severity.INFO, KIND, text, task=deployment.task.id)
         return self.core.inventory.catalog.create_group(deployment.group, specs)
 

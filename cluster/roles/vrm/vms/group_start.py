@@ -103,7 +103,7 @@ class GroupStart:
         operations = []
         for vm in vms:
             if vm.failing_over:  # while the states of others were resolved
-                reason = "it is to be restarted after a failure"
+                reason = "it is due to be restarted after a failure"
                 failures.append(StartFailure(vm, reason, interrupted=True))
             elif vm.state is VmState.STOPPED and not self.core.tasks.superseded(task, vm.id):
                 if self._is_host_away(vm):  # it starts with that
@@ -114,12 +114,12 @@ class GroupStart:
                 operations.append(operation)
             elif vm.state is VmState.UNKNOWN and vm.host is not None:
                 failures.append(
-                    StartFailure(vm, f"host {vm.host.name} is silent", interrupted=True)
+                    StartFailure(vm, f"host {vm.host.name} is not responding", interrupted=True)
                 )
             elif vm.state is VmState.STARTING and not self.core.tasks.superseded(task, vm.id):
-                failures.append(StartFailure(vm, "it still boots", interrupted=True))
+                failures.append(StartFailure(vm, "it is still booting", interrupted=True))
             elif vm.state is not VmState.RUNNING:
-                reason = f"it is {vm.state} by a later request"
+                reason = f"it is {vm.state} because of a later request"
                 failures.append(StartFailure(vm, reason, superseded=True))
         return operations
 

@@ -106,9 +106,7 @@ class VmLifecycle:
         check_needs(self.core, spec)
         existing = self.core.inventory.vm_named(spec.name)
         if existing is not None:
-            raise InvalidInput(
-                f"vm.name: there is a VM {existing.title} already; choose another name"
-            )
+            raise InvalidInput(f"vm.name: VM {existing.title} already exists; choose another name")
         if start and self.resync.over:
             self.admission.check(spec)
         with self.core.store.transaction():
@@ -133,7 +131,7 @@ class VmLifecycle:
         refused = await self.volumes.create([vm])
         if refused:
             reason = caused_by(
-                f"VM {vm.title} is not created: {refused[vm.number]}", refused[vm.number]
+                f"VM {vm.title} was not created: {refused[vm.number]}", refused[vm.number]
             )
             self.core.outcomes.fail(task, reason, vm)
             return
@@ -182,7 +180,7 @@ class VmLifecycle:
                 self.admission.check(vm.spec)
             why = self.starter.placer.why_not_on(vm, only_on) if only_on is not None else ""
             if why:
-                raise Refused(caused_by(f"VM {vm.title} does not start: {why}", why))
+                raise Refused(caused_by(f"VM {vm.title} can't start: {why}", why))
         operation = self._begin("vm.start", vm, VmAction.START, request_id, name_of(only_on))
         operation.only_on = only_on
         operation.desired_before = after_failure
@@ -193,9 +191,11 @@ class VmLifecycle:
         """Raise ``Refused`` unless the host to which ``vm`` belongs can start it now."""
         host = self.core.inventory.host(vm.spec.pinned_to)
         if not host.in_use:
-            raise Refused(f"VM {vm.title} belongs to host {host.name}; put that in use first")
+            raise Refused(
+                f"VM {vm.title} belongs to host {host.name}; put that host back in service first"
+            )
         if vm.host is None and (why := self.starter.placer.why_not_on(vm, host)):
-            raise Refused(caused_by(f"VM {vm.title} does not start: {why}", why))
+            raise Refused(caused_by(f"VM {vm.title} can't start: {why}", why))
 
     def _takes_over_failover(self, vm: Vm) -> bool:
         """Return whether ``vm`` has a failover that will not start it without an operator."""
@@ -209,8 +209,8 @@ class VmLifecycle:
         is_placed_by_ha = not why_not_restarted(self.core.inventory, vm)
         if only_on is not None and is_placed_by_ha and self._takes_over_failover(vm):
             raise Refused(
-                f"the failover of VM {vm.title} has not ended, so HA chooses its host; start it "
-                "without a host"
+                f"VM {vm.title} is still failing over, so HA chooses its host; start it without "
+                "specifying a host"
             )
         with self.core.store.transaction():
             if self.kept.is_kept(vm):
@@ -231,7 +231,7 @@ class VmLifecycle:
         elif vm.works:  # HA has started it
             self.core.outcomes.succeed(task, f"VM {vm.title} is running on {name_of(vm.host)}", vm)
         else:
-            self.core.tasks.fail(task, f"VM {vm.title} is {vm.state} by a later request")
+            self.core.tasks.fail(task, f"VM {vm.title} is {vm.state} because of a later request")
 
     async def _start(
         self, operation: VmOperation, failed: Callable[[StartFailure], None] = _ignore
@@ -271,7 +271,7 @@ class VmLifecycle:
         return task
 
     def _report_force(self, vm: Vm, task: Task, why: str) -> None:
-        text = f"VM {vm.title} is stopped by force, since {why}"
+        text = f"VM {vm.title} was force-stopped because {why}"
         with self.core.store.transaction():
             self.core.tasks.note_forced_stops(task, [f"{vm.name} ({why})"])
             self.core.events.emit_about(vm, Severity.WARNING, "vm.stop.forced", text, task=task)
@@ -309,7 +309,7 @@ class VmLifecycle:
     async def _stop_with_host(self, operation: VmOperation) -> None:
         vm = operation.vm
         if not await self._carry_out(operation):
-            text = f"VM {vm.title} is stopped with its host {vm.last_host}"
+            text = f"VM {vm.title} was stopped along with its host, {vm.last_host}"
             self.core.events.emit_about(vm, Severity.INFO, "vm.stop", text, task=operation.task)
 
     def repeat(self, vm: Vm, action: VmAction, task: Task) -> None:
@@ -381,8 +381,9 @@ class VmLifecycle:
         failover = self._waiting_failover(vm)
         if failover is not None:
             raise Refused(
-                f"VM {vm.title} is to be restarted after the loss of {failover.from_host.name} "
-                f"(task {failover.task.id}); wait for that, or stop the VM"
+                f"VM {vm.title} is due to be restarted after the loss of "
+                f"{failover.from_host.name} (task {failover.task.id}); wait for that, or stop the "
+                "VM"
             )
 
     def _order(self, kind: str, vm: Vm, action: VmAction, request_id: str) -> Task:
@@ -463,7 +464,7 @@ class VmLifecycle:
                 answer = await self.agents.reboot(host, vm, _mode(action))
                 self.core.hooks.settings_due(vm)
         if answer.was_faulty and action not in _BY_FORCE:
-            self._report_force(vm, operation.task, "its guest did not work")
+            self._report_force(vm, operation.task, "its guest wasn't working")
         return answer.state
 
 
@@ -481,11 +482,11 @@ def _failure_reason(operation: VmOperation, arrived: VmState, host: Host | None)
     title = operation.vm.title
     if arrived is VmState.UNKNOWN and host is not None:
         return (
-            f"host {host.name} stopped responding before the {operation.action} "
-            f"of VM {title} was complete"
+            f"host {host.name} stopped responding before the {operation.action} operation on VM "
+            f"{title} finished"
         )
     if arrived in TRANSIENT:
-        return f"VM {title} is {arrived} by a later request"
+        return f"VM {title} is {arrived} because of a later request"
     if arrived is operation.before:
-        return f"VM {title} is still {arrived}: {operation.action} did not succeed"
-    return f"VM {title} became {arrived} instead: {operation.action} did not succeed"
+        return f"VM {title} is still {arrived}: {operation.action} failed"
+    return f"VM {title} is now {arrived} instead: {operation.action} failed"

@@ -72,7 +72,7 @@ class VmLifetimes:
             except FusionError as refusal:
                 if str(refusal) != explained:
                     explained = str(refusal)
-                    text = f"VM {vm.title} is to be deleted and stays for now: {refusal}"
+                    text = f"VM {vm.title} is due for deletion, but can't be deleted yet: {refusal}"
                     self.core.events.emit_about(vm, Severity.INFO, "vm.delete", text)
             await self.core.clock.sleep(self.core.interval_s)
 

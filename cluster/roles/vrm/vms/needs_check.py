@@ -16,14 +16,16 @@ def check_needs(core: Core, spec: VmSpec, vm: Vm | None = None) -> None:
     # Taking the needs away leaves the timeout, so only a new value has to have an effect.
     has_new_timeout = vm is None or spec.boot_needs_timeout_s != vm.spec.boot_needs_timeout_s
     if spec.boot_needs_timeout_s and has_new_timeout and not spec.boot_needs:
-        raise InvalidInput("boot_needs_timeout: this has no effect without boot_needs")
+        raise InvalidInput("boot_needs_timeout: has no effect without boot_needs")
     has_new_delay = vm is None or spec.autostart_delay_s != vm.spec.autostart_delay_s
     if spec.autostart_delay_s and has_new_delay and not spec.autostart:
-        raise InvalidInput("autostart_delay: this has no effect without autostart")
+        raise InvalidInput("autostart_delay: has no effect without autostart")
     if vm is not None and spec.boot_needs == vm.spec.boot_needs:
         return
     if vm is not None and spec.boot_needs:
         check_no_program(core, vm, NotWithProgram.BOOT_NEEDS)
     for need in spec.boot_needs:
         if not set(vms_of_need(need, core.inventory.catalog.by_name)) - {spec.name}:
-            raise InvalidInput(f"boot_needs: {need!r} matches no other VM; see 'fusion vm list'")
+            raise InvalidInput(
+                f"boot_needs: {need!r} doesn't match any other VM; see 'fusion vm list'"
+            )

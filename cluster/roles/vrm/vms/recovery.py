@@ -93,7 +93,7 @@ class VmRecovery:
         if vm is None:
             return
         self.core.tasks.set_wait_reason(
-            task, f"{RESTARTED}; it waits for the state of VM {vm.title}"
+            task, f"{RESTARTED}; waiting for the state of VM {vm.title}"
         )
         if task.kind == "vm.create" and vm.state is VmState.CREATING:
             self.core.spawn(self.vms.lifecycle.resume_creation(vm, task))
@@ -109,10 +109,12 @@ class VmRecovery:
         if decides:
             vm.recovering = False
         if vm.deleted or self.core.tasks.superseded(task, vm.id):
-            self._fail(task, vm, f"VM {vm.title} is {state} by a later request")
+            self._fail(task, vm, f"VM {vm.title} is {state} because of a later request")
         elif state is VmState.UNKNOWN:
             host = vm.host.name if vm.host is not None else "its host"
-            self._fail(task, vm, f"{RESTARTED}, and {host}, which has VM {vm.title}, is silent")
+            self._fail(
+                task, vm, f"{RESTARTED}, and {host}, which has VM {vm.title}, is not responding"
+            )
         else:
             self._decide(task, vm, state)
 
@@ -134,8 +136,8 @@ class VmRecovery:
             self._fail(
                 task,
                 vm,
-                f"{RESTARTED} before it received the outcome; VM {vm.title} is {state}, repeat the "
-                "request if you want another state",
+                f"{RESTARTED} before it received the outcome; VM {vm.title} is {state}, so try "
+                "again if that isn't what you want",
             )
 
     def _repeat(self, task: Task, vm: Vm, action: VmAction) -> None:

@@ -78,9 +78,9 @@ class RepeatedStarts:
         for start in self._pending.values():
             left_s = self.given_up.deadlines_s.get(start.vm, math.inf) - now_s
             if start.refusal:
-                conditions.busy_with("a refused autostart is about to be tried again")
+                conditions.busy_with("a refused autostart is about to be retried")
             elif start.awaits_array and left_s < math.inf:
-                conditions.expect("an autostart waits for storage", left_s)
+                conditions.expect("an autostart is waiting for storage", left_s)
 
     async def carry_out(self, start: PendingStart) -> str:
         """Start the VM; return the last refusal if the attempts have run out, and else nothing."""
@@ -161,7 +161,7 @@ class RepeatedStarts:
         """Return the refusal of the order, and the failure of its task, which reports that."""
         vm = start.vm
         if vm.recovering or vm.operation is not None:
-            return "an earlier task on it has not ended", None
+            return "an earlier task on it hasn't finished", None
         failures: list[StartFailure] = []
         try:
             task = self.lifecycle.start(

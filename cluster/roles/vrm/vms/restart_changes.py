@@ -95,7 +95,9 @@ class RestartChanges:
             task = self.reconfigure(vm, order.spec, order.mask)
         except FusionError as refusal:
             why = str(refusal).removesuffix(", or add --at-restart")
-            text = f"VM {vm.title} restarts without its new settings, which stay pending: {why}"
+            text = (
+                f"VM {vm.title} is restarting without its new settings, which remain pending: {why}"
+            )
             self.core.events.emit_about(vm, Severity.WARNING, "vm.reconfigure", text)
             return
         await self.core.tasks.wait_until_ended(task)

@@ -12,11 +12,13 @@ from fusion.errors import Refused
 class NotForMembers(StrEnum):
     """Operations that are refused, each with its reason."""
 
-    SNAPSHOT = "it cannot take or restore snapshots: older memory would overwrite newer entries"
-    CLONE = "it cannot be cloned or become a template: a clone would be no member"
-    EXPORT = "it cannot be exported: an imported VM would be no member"
-    STANDBY = "it cannot have a standby: a takeover repeats writes that may be conflicts by then"
-    SITE = "it cannot be copied to another site: other VMs would write on during the copy"
+    SNAPSHOT = (
+        "you can't take or restore snapshots of it: older memory would overwrite newer entries"
+    )
+    CLONE = "it can't be cloned or become a template: a clone wouldn't be a member"
+    EXPORT = "it can't be exported: an imported VM wouldn't be a member"
+    STANDBY = "it can't have a standby: a takeover repeats writes, which may conflict by then"
+    SITE = "it can't be copied to another site: other VMs would keep writing during the copy"
 
 
 def is_member(vm: Vm) -> bool:
@@ -31,7 +33,7 @@ def check_no_member(vm: Vm, operation: NotForMembers) -> None:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,
-                    f"VM {vm.title} has the shared volume {volume.name or volume.id}, so "
+                    f"VM {vm.title} uses shared volume {volume.name or volume.id}, so "
                     f"{operation}; detach the volume first",
                 )
             )

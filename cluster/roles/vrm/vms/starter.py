@@ -119,13 +119,17 @@ class VmStarter:
                 vm, superseded = operation.vm, operation.arrival.done()
                 if superseded or vm.has_lost_volume:
                     self.core.operations.undo(operation)
-                    why = f"it is {vm.state} by a later request" if superseded else str(vm.unserved)
+                    why = (
+                        f"it is {vm.state} because of a later request"
+                        if superseded
+                        else str(vm.unserved)
+                    )
                     failures.append(StartFailure(vm, why, superseded))
                 else:
                     (waiting if awaits_volume(self.core.inventory, vm) else served).append(
                         operation
                     )
-            reasons = {it.task: f"VM {it.vm.name} waits: {it.vm.unserved}" for it in waiting}
+            reasons = {it.task: f"VM {it.vm.name} is waiting: {it.vm.unserved}" for it in waiting}
             for task in dict.fromkeys(operation.task for operation in operations):
                 self.core.tasks.set_wait_reason(task, reasons.get(task, ""))
             if served:
@@ -210,7 +214,7 @@ class VmStarter:
                         operation.vm,
                         Severity.INFO,
                         "vm.initial-host",
-                        f"VM {operation.vm.title} starts on {host.name}: {decision.why}",
+                        f"VM {operation.vm.title} is starting on {host.name}: {decision.why}",
                         task=operation.task,
                     )
             self.placer.rules.report_yielding((operation.vm, host) for operation, host in placed)
@@ -262,7 +266,7 @@ class VmStarter:
         if not operation.arrival.done():
             return True
         self.core.operations.undo(operation)
-        reason = f"it is {operation.vm.state} by a later request"
+        reason = f"it is {operation.vm.state} because of a later request"
         failures.append(StartFailure(operation.vm, reason, superseded=True))
         return False
 
@@ -330,7 +334,7 @@ def waits_for(coming: Task) -> str:
     """Return why a VM waits for the task ``coming``: it brings a host, or moves other VMs."""
     brings_host = coming.kind.startswith("host.")
     what = f"host {coming.entity}" if brings_host else f"task {coming.id} ({coming.kind})"
-    return f"no host in use has room; waits for {what}"
+    return f"no active host has room; waiting for {what}"
 
 
 def _failure_reason(state: VmState, host: Host) -> str:
@@ -338,6 +342,6 @@ def _failure_reason(state: VmState, host: Host) -> str:
         case VmState.UNKNOWN:
             return f"host {host.name} stopped responding while the VM was starting"
         case VmState.STOPPED:
-            return f"it halted on {host.name} before it was running"
+            return f"it halted on {host.name} before it finished starting"
         case _:
-            return f"it is {state} by a later request"
+            return f"it is {state} because of a later request"

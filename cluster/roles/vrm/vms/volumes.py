@@ -69,17 +69,17 @@ class VmVolumes:
     def check_any(self, spec: VmSpec) -> None:
         """Raise ``Refused`` if a VM has no volume, although there are arrays to decide on it."""
         if not spec.volumes and self.arrays.array_of:
-            raise Refused(f"VM {spec.name} has no volume to start from; attach one first")
+            raise Refused(f"VM {spec.name} has no volume to boot from; attach one first")
 
     def _with_array(self, place: int, volume: VolumeSpec) -> VolumeSpec:
         where = f"vm.volumes[{place}]"
         if volume.shared:
-            raise InvalidInput(f"{where}.shared: create a shared volume alone, and then attach it")
+            raise InvalidInput(f"{where}.shared: create a shared volume separately, then attach it")
         array = self.arrays.array_of.get(volume.datastore)
         if array is None:
             known = ", ".join(self.arrays.array_of) or "none"
             raise InvalidInput(
-                f"{where}.datastore: there is no datastore {volume.datastore!r}; there are: {known}"
+                f"{where}.datastore: {volume.datastore!r} not found; available: {known}"
             )
         self.arrays.catalog.check_admits(volume.datastore)
         for violation in volume_violations(volume, self.arrays.capacity_bytes[volume.datastore]):
@@ -160,7 +160,8 @@ class VmVolumes:
                     self.core.events.emit(
                         Severity.WARNING,
                         "volume.delete",
-                        f"volumes of {len(numbers)} deleted VMs are not deleted yet: {error}",
+                        f"the volumes of {len(numbers)} deleted VMs haven't been deleted yet: "
+                        f"{error}",
                     )
                 silent = True
                 await self.core.clock.sleep(self.retry_s)

@@ -32,12 +32,12 @@ def build_audit(
     )
     published.counter(
         "fusion_vrm_volume_corrections",
-        "Differences of volumes on hosts that the VRM has restored, by aspect",
+        "Volume discrepancies on hosts that the VRM has corrected, by aspect",
         lambda: {(each,): corrections.total[each] if corrections else 0 for each in _ASPECTS},
         "aspect",
     )
     published.gauge(
         "fusion_vrm_vms_without_swap_file",
-        "Running VMs whose swap files find no room beside their first volumes",
+        "Running VMs with no space for a swap file next to their first volume",
         lambda: swap_files.lacking if swap_files else 0,
     )

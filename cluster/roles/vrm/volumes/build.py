@@ -150,9 +150,11 @@ def build(
     published.serve(VolumesService(core, parts))
     text = "Volumes that are not attached to a VM, by state"
     published.gauge("fusion_vrm_volumes", text, log.totals, "state")
-    text = "Snapshots of single volumes by state"
+    text = "Snapshots of individual volumes, by state"
     published.gauge("fusion_vrm_volume_snapshots", text, snapshot_log.totals, "state")
-    published.gauge("fusion_vrm_shared_volumes", "Volumes for several VMs", log.count_shared)
+    published.gauge(
+        "fusion_vrm_shared_volumes", "Volumes that can be shared between VMs", log.count_shared
+    )
     shared = SharedVolumes(core, log=log, orders=orders, arrays=shared_arrays)
     guests = ReservationHosts(core, network=network, seed=datacenter.seed, lost=lost)
     published.serve(ReservationService(core, volumes=shared, hosts=guests))

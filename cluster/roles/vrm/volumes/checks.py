@@ -39,7 +39,7 @@ class VolumeChecks:
             vms = some_of([vm.title for vm in volume.vms])
             raise Refused(f"volume {volume.title} is attached to VM {vms}; detach it first")
         if volume.state is not VolumeState.FREE:
-            raise Refused(f"volume {volume.title} is {volume.state}; wait for the end of that")
+            raise Refused(f"volume {volume.title} is {volume.state}; wait for that to finish")
         self._check_idle(str(volume.id), f"volume {volume.title}")
 
     def check_changeable(self, volume: FoundVolume) -> None:
@@ -61,7 +61,7 @@ class VolumeChecks:
         creating = volume.vm is not None and volume.vm.state is VmState.CREATING
         if creating or volume.state not in (VolumeState.FREE, VolumeState.ATTACHED):
             state = VolumeState.CREATING if creating else volume.state
-            raise Refused(f"volume {volume.title} is {state}; wait for the end of that")
+            raise Refused(f"volume {volume.title} is {state}; wait for that to finish")
         self._check_idle(str(volume.id), f"volume {volume.title}")
 
     def check_copy_movable(self, volume: FoundVolume, vm: Vm) -> None:
@@ -78,9 +78,9 @@ class VolumeChecks:
                     raise Refused(
                         blocked_by(
                             ObstacleKind.SETTING,
-                            f"volume {volume.title} of VM {vm.title} is in the copies of group "
-                            f"{user.name}, so it cannot {change}; run 'fusion site protect' "
-                            "without the VM first",
+                            f"volume {volume.title} of VM {vm.title} is replicated with group "
+                            f"{user.name}, so it can't {change}; first run 'fusion site protect' "
+                            "without the VM",
                         )
                     )
 
@@ -92,7 +92,7 @@ class VolumeChecks:
             names = some_of(shown)
             raise Refused(f"volume {volume.title} has snapshots ({names}); delete them first")
         if there:
-            raise Refused(f"volume {volume.title} is being copied; wait for the end of that")
+            raise Refused(f"volume {volume.title} is being copied; wait for that to finish")
 
     def has_snapshots(self, vm: Vm) -> bool:
         """Return whether a volume of ``vm`` has snapshots of its own."""
@@ -106,16 +106,16 @@ class VolumeChecks:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,
-                    f"VM {vm.title} is a linked clone, whose volumes stay on the array of their "
-                    "image; detach them, which makes them independent",
+                    f"VM {vm.title} is a linked clone, so its volumes must stay on the same array "
+                    "as their image; detach them to make them independent",
                 )
             )
         holders = self._holders(volume, vm)
         if holders:
             names = some_of([each.name for each in holders])
             raise Refused(
-                f"volume {volume.title} is in snapshots of VM {vm.title} ({names}), which stay on "
-                "their array; delete them first"
+                f"volume {volume.title} is in snapshots of VM {vm.title} ({names}), which can't "
+                "leave their array; delete them first"
             )
 
     def _reads_image(self, volume: FoundVolume, vm: Vm) -> bool:
@@ -124,11 +124,14 @@ class VolumeChecks:
 
     def _check_unlinkable(self, vm: Vm) -> None:
         """Check that the volumes of a linked clone can get copies of what they read."""
-        why = f"VM {vm.title} is a linked clone, whose volumes get all of their content first"
+        why = (
+            f"VM {vm.title} is a linked clone, so its volumes must first be converted to full "
+            "copies"
+        )
         if vm.state is not VmState.STOPPED:
-            raise Refused(blocked_by(ObstacleKind.DISKS, f"{why}; stop the VM for that"))
+            raise Refused(blocked_by(ObstacleKind.DISKS, f"{why}; stop the VM to allow that"))
         if self.snapshots.of_vm(vm) or self.has_snapshots(vm):
-            raise Refused(f"{why}, which its snapshots do not allow; delete them")
+            raise Refused(f"{why}, but its snapshots prevent that; delete them")
 
     def _holders(self, volume: FoundVolume, vm: Vm) -> list[VmSnapshot]:
         """Return the snapshots of ``vm`` that have ``volume``."""
@@ -142,7 +145,7 @@ class VolumeChecks:
                 tasks = some_of([task.id for task in snapshot.copies])
                 raise Refused(
                     f"volume {volumes[snapshot.volume].title} of VM {vm.title} is being copied by "
-                    f"task {tasks}; wait, or cancel that"
+                    f"task {tasks}; wait, or cancel the task"
                 )
 
     def check_vm(self, vm: Vm, *further: str) -> None:
@@ -153,10 +156,10 @@ class VolumeChecks:
         """
         self.check_unclaimed(vm)
         if vm.state is VmState.HIBERNATED:
-            raise Refused(f"VM {vm.title} is hibernated with its present volumes; wake it first")
+            raise Refused(f"VM {vm.title} is hibernated with its current volumes; wake it first")
         lacks_space = vm.state is VmState.PAUSED and vm.held == HOLD_CAUSE_SPACE
         if (vm.state is not VmState.RUNNING and not lacks_space) or vm.host is None:
-            check_at_rest(vm, "its volumes change while it runs or is stopped")
+            check_at_rest(vm, "its volumes can only be changed while it is running or stopped")
         else:
             self.check_reaches(vm, vm.host, *further)
 
@@ -171,20 +174,22 @@ class VolumeChecks:
         """Check that ``host`` reaches the arrays of ``vm``, and ``further`` ones."""
         if host.misses((*vm.spec.arrays, *further)):
             raise Refused(
-                f"host {host.name} of VM {vm.title} does not reach {some_of(host.missed)}; "
-                "migrate the VM, or wait until the host reaches all arrays again"
+                f"VM {vm.title} is on host {host.name}, which can't reach {some_of(host.missed)}; "
+                "migrate the VM, or wait until the host can reach all arrays again"
             )
 
     def _check_idle(self, entity: str, title: str) -> None:
         for task in self.core.tasks.under_way():
             if task.entity == entity and task.status is TaskStatus.RUNNING:
-                raise Refused(f"{title} is busy with task {task.id} ({task.kind}); wait")
+                raise Refused(
+                    f"{title} is busy with task {task.id} ({task.kind}); wait for it to finish"
+                )
 
     def check_attachable(self, vm: Vm, array: str) -> None:
         """Check that ``vm`` can get one more volume, on ``array``."""
         self.check_vm(vm, array)
         if len(vm.spec.volumes) >= MAX_VOLUMES:
-            raise Refused(f"VM {vm.title} has {MAX_VOLUMES} volumes, and no more are possible")
+            raise Refused(f"VM {vm.title} already has the maximum of {MAX_VOLUMES} volumes")
 
     def check_detachable(self, volume: FoundVolume, vm: Vm, *, drop_snapshots: bool) -> None:
         """Check that ``volume`` can leave ``vm``, and the snapshots that have it."""
@@ -193,8 +198,8 @@ class VolumeChecks:
         first = is_first(vm.spec, volume.index)
         if first and vm.state is not VmState.STOPPED:
             raise Refused(
-                f"volume {volume.title} is the system volume of VM {vm.title}, whose array decides "
-                "which host has the VM; stop the VM first"
+                f"volume {volume.title} is the system volume of VM {vm.title}, and its array "
+                "decides which host owns the VM; stop the VM first"
             )
         self.check_vm(vm)
         if self._reads_image(volume, vm):
@@ -203,16 +208,16 @@ class VolumeChecks:
         for snapshot in holders:
             users = self.snapshots.references.described(snapshot.number)
             if users:
-                raise Refused(f"{snapshot.title} has the volume, and is in use by {users}")
+                raise Refused(f"{snapshot.title} includes the volume and is in use by {users}")
         if holders and first:  # its array has their memory
             raise Refused(
-                f"volume {volume.title} is the system volume of VM {vm.title}, so that cannot keep "
-                "its snapshots without it; delete those first"
+                f"volume {volume.title} is the system volume of VM {vm.title}, and the VM's "
+                "snapshots depend on it; delete them first"
             )
         if holders and not drop_snapshots:
             names = some_of([each.name for each in holders])
             raise Refused(
-                f"volume {volume.title} would leave the snapshots that have it ({names}), "
-                "with its earlier states; delete these snapshots, or allow that "
-                f"('fusion volume detach {volume.id} --drop-snapshots')"
+                f"volume {volume.title} and its earlier states would be dropped from the "
+                f"snapshots that include it ({names}); delete those snapshots, or confirm with "
+                f"'fusion volume detach {volume.id} --drop-snapshots'"
             )

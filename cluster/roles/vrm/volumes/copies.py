@@ -136,7 +136,7 @@ class VolumeCopies:
             self.log.put(volume.id, volume.spec, VolumeState.FREE)
             self._release(order, task)
             self.core.outcomes.succeed(
-                task, f"volume {volume.title} has the content of {order.volume}"
+                task, f"volume {volume.title} now contains a copy of {order.volume}"
             )
 
     async def transfer(self, volume: LooseVolume, order: CopyOrder, task: Task) -> None:
@@ -162,10 +162,10 @@ class VolumeCopies:
         with self.core.store.transaction():
             if made:
                 self.log.put(volume.id, volume.spec, VolumeState.DELETING)
-                text = f"volume {volume.title} is not created: {reason}"
+                text = f"volume {volume.title} was not created: {reason}"
             else:
                 self.log.put(volume.id, self.numbered(volume.spec), VolumeState.CREATING)
-                text = f"volume {volume.title} has no content now: {reason}"
+                text = f"volume {volume.title} is now empty: {reason}"
             self._release(order, task)
             if reason == CANCELLED:
                 self.core.outcomes.end_cancelled(task, text)

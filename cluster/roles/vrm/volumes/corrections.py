@@ -142,8 +142,8 @@ class VolumeCorrections:
         self.total.update(each.aspect for each in found)
         for each in found:
             text = (
-                f"{each.aspect} of volume {each.volume} of VM {vm.title} restored on {host.name}: "
-                f"{each.stored}, where the host had {each.found}"
+                f"VM {vm.title}: restored the {each.aspect} of volume {each.volume} on "
+                f"{host.name} to {each.stored}; the host had {each.found}"
             )
             self.core.events.emit_about(vm, Severity.WARNING, CORRECTED, text, host=host)
 

@@ -20,4 +20,7 @@ def check_idle(tasks: Tasks, datastore: str, kinds: Collection[str] = (EVACUATE,
     for task in tasks.under_way():
         if task.entity == datastore and task.kind in kinds:
             activity = _ACTIVITY_OF[task.kind]
-            raise Refused(f"datastore {datastore} is being {activity} by task {task.id}; wait")
+            raise Refused(
+                f"datastore {datastore} is being {activity} by task {task.id}; wait for it to "
+                "finish"
+            )

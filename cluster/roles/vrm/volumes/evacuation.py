@@ -118,19 +118,22 @@ class Evacuations:
         for target in to:
             catalog.find(target)
             if target == datastore:
-                raise InvalidInput(f"to: datastore {datastore} is to be emptied; name another one")
+                raise InvalidInput(
+                    f"to: {datastore} is the datastore being evacuated; specify another one"
+                )
             catalog.check_admits(target)
         check_idle(self.core.tasks, datastore)
         volumes = len(self._volumes_on(datastore))
         if volumes and not set(catalog.admitting()) - {datastore}:
             raise Refused(
                 LackOfRoom(
-                    f"no datastore but {datastore} admits volumes; create another, or reopen one"
+                    f"{datastore} is the only datastore that accepts volumes; create another, or "
+                    "reopen one"
                 )
             )
         mode = json.dumps(EvacuationOrder(list(dict.fromkeys(to)), volumes))
         with self.core.store.transaction():
-            self.datastores.close(datastore, "it is being emptied")
+            self.datastores.close(datastore, "it is being evacuated")
             task = self.core.tasks.open(EVACUATE, datastore, datastore, request_id, mode=mode)
         self._start(task)
         return task
@@ -142,7 +145,7 @@ class Evacuations:
         evacuation.interruption.interrupt(Refused(CANCELLED))
         with self.core.store.transaction():
             self.datastores.reopen(task.entity)
-            text = f"datastore {task.entity} admits volumes again: its evacuation was cancelled"
+            text = f"datastore {task.entity} accepts volumes again: its evacuation was cancelled"
             self.core.outcomes.end_cancelled(task, text)
         for move in evacuation.moves.values():
             self.core.spawn(self._cancel_move(move))
@@ -176,7 +179,7 @@ class Evacuations:
         """Begin the moves that are possible now; return whether it is worth going on."""
         self._note_ended_moves(evacuation)
         evacuation.waits = [
-            f"volume {move.entity_name} {move.reason}"
+            f"volume {move.entity_name}: {move.reason}"
             for move in evacuation.moves.values()
             if move.reason
         ]
@@ -312,14 +315,14 @@ class Evacuations:
         remains = await self.remains.read(evacuation.array, evacuation.datastore)
         found = []
         if remains.volumes:
-            found.append(f"the array has not deleted {remains.volumes} of its volumes yet")
+            found.append(f"the array hasn't deleted {remains.volumes} of its volumes yet")
         if remains.swap_bytes:
             size = format_size(remains.swap_bytes)
-            found.append(f"swap files of {size} have not followed their volumes yet")
+            found.append(f"{size} of swap files haven't moved with their volumes yet")
         if remains.image_vm:
             vms = self.core.inventory.vms
             names = [vms[each].title if each in vms else vm_id(each) for each in remains.image_vm]
-            found.append(f"it has memory images of {some_of(names)}")
+            found.append(f"it holds memory images of {some_of(names)}")
         return found
 
     def _publish(self, evacuation: _Evacuation) -> None:
@@ -330,7 +333,7 @@ class Evacuations:
         share = min((total - len(left) + copied) / total, 0.99)
         self.core.tasks.raise_progress(task, share)
         idle = evacuation.waits and all(move.reason for move in evacuation.moves.values())
-        self.core.tasks.set_wait_reason(task, f"waits: {evacuation.waits[0]}" if idle else "")
+        self.core.tasks.set_wait_reason(task, f"waiting: {evacuation.waits[0]}" if idle else "")
 
     def _succeed(self, task: Task, name: str) -> None:
         catalog = self.datastores.catalog
@@ -339,7 +342,7 @@ class Evacuations:
         if datastore.other_bytes and left_bytes >= MIB:  # less is left by the rounding of shares
             text = (
                 f"datastore {name} has no volumes left; {format_size(left_bytes)} of its 'used' "
-                "data belong to no volume, and stay"
+                "data doesn't belong to any volume and remains there"
             )
             self.core.tasks.succeed(task, text)
             self.core.events.emit_about(None, Severity.INFO, task.kind, text, task=task)
@@ -355,18 +358,18 @@ class Evacuations:
         del self._under_way[name]
         with self.core.store.transaction():
             if not reasons and not left:
-                self.datastores.close(name, "it was emptied")
+                self.datastores.close(name, "it was evacuated")
                 self._succeed(task, name)
                 return
-            self.datastores.close(name, "it is to be emptied")
+            self.datastores.close(name, "it is marked for evacuation")
             for reason in reasons:
                 text = f"datastore {name} is not empty: {reason}"
                 self.core.events.emit_about(None, Severity.WARNING, STAYS, text, task=task)
             more = len(reasons) - NAMED
-            named = " | ".join(reasons[:NAMED] or ["repeat the request"])
-            others = f" | {more} more in events of the kind {STAYS}" if more > 0 else ""
+            named = " | ".join(reasons[:NAMED] or ["try again"])
+            others = f" | {more} more in {STAYS} events" if more > 0 else ""
             count = f"{len(left)} volume{'' if len(left) == 1 else 's'}"
-            keeps = f"keeps {count}" if left else "is not empty"
+            keeps = f"still has {count}" if left else "is not empty"
             self.core.outcomes.fail(
                 task, caused_by(f"datastore {name} {keeps}: {named}{others}", *causes)
             )

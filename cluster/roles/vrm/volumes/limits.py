@@ -75,9 +75,9 @@ class VolumeLimits:
         """Have the hosts of all its VMs apply the stored values of a volume."""
         await asyncio.gather(*(self._settle(vm, task) for vm in found.vms))
         if task.kind == LIMIT:
-            text = f"volume {found.title} has other load limits: {limits_text(found.spec.qos)}"
+            text = f"I/O limits for volume {found.title} changed: {limits_text(found.spec.qos)}"
         else:
-            text = f"volume {found.title} has another disk load: {load_text(found.spec.disk)}"
+            text = f"disk load for volume {found.title} changed: {load_text(found.spec.disk)}"
         with self.core.store.transaction():
             self.core.outcomes.succeed(task, text, found.vm)
 

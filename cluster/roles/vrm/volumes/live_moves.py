@@ -152,16 +152,16 @@ class LiveMoves:
         host = self._host(order)
         try:
             if not host.reachable:
-                raise AgentUnavailable(f"host {host.name} does not report")
+                raise AgentUnavailable(f"host {host.name} is not reporting")
             if order.cancelled:
                 with suppress(Refused):  # too late
                     await self.cancel(vm, order)
             progress = await self.hosts.follow(host, order)
         except NotFound:  # it never began, or has lost its power
             epoch = await self._ask_home(self.arbiters.epoch, vm, task)
-            return _outcome_at(epoch, order, f"host {host.name} did not begin; repeat the request")
+            return _outcome_at(epoch, order, f"host {host.name} didn't start the move; try again")
         except AgentUnavailable as silence:
-            self.core.tasks.set_wait_reason(task, f"waits: {silence}")
+            self.core.tasks.set_wait_reason(task, f"waiting: {silence}")
             await self.core.clock.sleep(self.core.interval_s)
             return None
         self._publish(task, progress)
@@ -187,7 +187,7 @@ class LiveMoves:
             try:
                 return await question(vm, MoveOrder.of(task))
             except FusionError as silence:
-                self.core.tasks.set_wait_reason(task, f"waits for the outcome: {silence}")
+                self.core.tasks.set_wait_reason(task, f"waiting for the outcome: {silence}")
             await self.core.clock.sleep(self.core.interval_s)
 
 
@@ -197,4 +197,4 @@ def _outcome_at(epoch: int, order: MoveOrder, reason: str) -> LiveMoveResult:
 
 
 def _lost(vm: Vm, order: MoveOrder) -> str:
-    return f"VM {vm.title} stopped or was lost on host {order.host} before the hand-over"
+    return f"VM {vm.title} stopped or was lost on host {order.host} before the handover"

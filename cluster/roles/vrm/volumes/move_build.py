@@ -33,7 +33,7 @@ def build_live_moves(
     )
     core.published.gauge(
         "fusion_vrm_volume_move_pause_max_seconds",
-        "Longest pause of a guest for the move of a volume since the VRM started",
+        "Longest guest pause for a volume move since the VRM started",
         lambda: live.longest_pause_s,
     )
     return live
@@ -58,7 +58,7 @@ def build_evacuations(
     )
     published.serve(EvacuationService(core, evacuations))
     published.show(moves)
-    text = "Moves of volumes that have ended, by way and outcome"
+    text = "Finished volume moves, by method and outcome"
     published.counter("fusion_vrm_volume_moves", text, lambda: moves.totals, "way", "outcome")
-    text = "Volumes that are left on a datastore that is being emptied"
+    text = "Volumes left on a datastore that is being evacuated"
     published.gauge("fusion_vrm_evacuation_volumes", text, evacuations.volumes_left, "datastore")

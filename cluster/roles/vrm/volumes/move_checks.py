@@ -37,8 +37,9 @@ class MoveChecks:
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,
-                    f"volume {volume.title} is shared, and moves to another array only without "
-                    f"VMs, whose writes no single host could pause; detach it from {names} first",
+                    f"volume {volume.title} is shared, so it can't move to another array while "
+                    f"attached: no single host could pause all its writes; detach it from {names} "
+                    "first",
                 )
             )
         if across:
@@ -64,8 +65,8 @@ class MoveChecks:
             )
         full = vm.state is VmState.PAUSED and vm.held == HOLD_CAUSE_SPACE
         if vm.host is None or not (full or vm.state is VmState.RUNNING):
-            check_at_rest(vm, "its volumes move while it runs or is stopped")
+            check_at_rest(vm, "its volumes can only be moved while it is running or stopped")
         elif vm.failing_over or vm.recovering:
-            raise Refused(f"VM {vm.title} is being restarted; wait until it runs")
+            raise Refused(f"VM {vm.title} is being restarted; wait until it is running")
         else:
             self.checks.check_reaches(vm, vm.host, array)

@@ -142,7 +142,7 @@ class VolumeMoves:
                 await self.arrays.move(found.id, order.array, order.datastore, order.content)
                 break
             except ArrayUnavailable as silence:  # it may have moved the volume
-                self.core.tasks.set_wait_reason(task, f"waits: {silence}")
+                self.core.tasks.set_wait_reason(task, f"waiting: {silence}")
                 await self.core.clock.sleep(self.repetition.retry_s)
             except FusionError as refusal:
                 self._end(found, replace(order, failure=str(refusal)), task)
@@ -240,7 +240,7 @@ class VolumeMoves:
     def _end(self, found: FoundVolume | None, order: MoveOrder, task: Task) -> None:
         """End an order, whose volume may have been deleted with its VM."""
         title, vm = (order.volume, None) if found is None else (found.title, found.vm)
-        stays = f"volume {title} stays " + (
+        stays = f"volume {title} stayed " + (
             "where it was" if found is None else f"on datastore {found.spec.datastore}"
         )
         outcomes = self.core.outcomes
@@ -249,7 +249,7 @@ class VolumeMoves:
             if snapshot is not None:
                 self.snapshots.release(snapshot, task)
             if not order.failure:
-                outcomes.succeed(task, f"volume {title} is on datastore {order.datastore} now", vm)
+                outcomes.succeed(task, f"volume {title} moved to datastore {order.datastore}", vm)
             elif order.cancelled:
                 outcomes.end_cancelled(task, f"{stays}: {CANCELLED}", vm)
             else:
@@ -280,7 +280,7 @@ class VolumeMoves:
             self._start(found, order, task)
             return
         if order.across and not (order.host or order.decided):
-            order = self._update(task, replace(order, failure=f"{RESTARTED}; repeat the request"))
+            order = self._update(task, replace(order, failure=f"{RESTARTED}; try again"))
         self._hold(found, order, task)
         if not order.across:
             self.core.spawn(self._move_within(found, order, task))

@@ -99,7 +99,7 @@ class VolumeOrders:
         self.checks.check_free(found)
         self.checks.check_without_snapshots(found)
         if origin.volume == found.id:
-            raise Refused(f"volume {found.title} has the content of {origin.title} already")
+            raise Refused(f"volume {found.title} already contains a copy of {origin.title}")
         _check_fits(origin, found.spec.size_bytes)
         with self.core.store.transaction():
             spec = self.copies.numbered(found.spec)
@@ -216,8 +216,8 @@ class VolumeOrders:
         before_bytes = found.spec.size_bytes
         if size_bytes <= before_bytes:
             raise Refused(
-                f"volume {found.title} has {format_size(before_bytes)}, and volumes only grow; "
-                "give it more than that"
+                f"volume {found.title} is {format_size(before_bytes)}, and volumes can only grow; "
+                "specify a larger size"
             )
         self._check_size(replace(found.spec, size_bytes=size_bytes))
         self.checks.check_changeable(found)
@@ -266,7 +266,8 @@ class VolumeOrders:
         target = self._placed(replace(found.spec, datastore=datastore), found.vm)
         if not datastore or target.datastore == found.spec.datastore:
             raise InvalidInput(
-                f"datastore: volume {found.title} is on {found.spec.datastore}; name another one"
+                f"datastore: volume {found.title} is already on {found.spec.datastore}; specify "
+                "another one"
             )
         self.moves.checks.check(found, target.array)
         self.places.check_usable(found.spec)
@@ -283,7 +284,7 @@ class VolumeOrders:
             for violation in name_violations(name):
                 raise InvalidInput(str(violation))
             if name in {found.spec.name for found in self.log.all()} or name.startswith("vol-"):
-                raise InvalidInput(f"name: there is a volume {name} already; choose another name")
+                raise InvalidInput(f"name: volume {name} already exists; choose another name")
         return self._placed(replace(wanted, name=name, data_bytes=0), vm)
 
     def _placed(self, wanted: VolumeSpec, vm: Vm | None = None) -> VolumeSpec:
@@ -292,8 +293,8 @@ class VolumeOrders:
         spec = self.places.place_volume(wanted, vm)
         datastore = spec.datastore
         if datastore not in array_of:
-            hint = suggestion(datastore, array_of, f"there are: {', '.join(array_of)}")
-            raise InvalidInput(f"datastore: there is no datastore {datastore!r}; {hint}")
+            hint = suggestion(datastore, array_of, f"available: {', '.join(array_of)}")
+            raise InvalidInput(f"datastore: {datastore!r} not found; {hint}")
         self.datastores.catalog.check_admits(datastore)
         self._check_size(spec)
         return spec
@@ -317,6 +318,6 @@ class VolumeOrders:
 def _check_fits(source: CopySource, size_bytes: int) -> None:
     if size_bytes < source.size_bytes:
         raise InvalidInput(
-            f"size: {source.title} has {format_size(source.size_bytes)}, which do not fit on "
+            f"size: {source.title} is {format_size(source.size_bytes)}, which doesn't fit in "
             f"{format_size(size_bytes)}"
         )

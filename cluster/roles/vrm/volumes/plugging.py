@@ -39,7 +39,7 @@ class VolumePlugging:
         is_off = vm.state in (VmState.STOPPED, VmState.CREATING)  # a copy is creating
         resting = is_off and vm.operation is None and not vm.failing_over
         if not same or vm.being_fenced or (host is None and not resting):
-            raise Refused(f"VM {vm.title} was started or lost meanwhile; repeat the request")
+            raise Refused(f"VM {vm.title} was started or lost in the meantime; try again")
 
     async def plug_out(self, vm: Vm, epoch: int) -> None:
         """Return once no host at ``epoch`` uses other volumes for ``vm`` than those stored.

@@ -61,7 +61,7 @@ class VolumeProcedure:
             with self.core.store.transaction():
                 self.log.put(volume.id, volume.spec, VolumeState.DELETING)
                 self.core.outcomes.fail(
-                    task, caused_by(f"volume {volume.title} is not created: {failure}", failure)
+                    task, caused_by(f"volume {volume.title} was not created: {failure}", failure)
                 )
             await self.delete(volume, None)
             return
@@ -93,7 +93,7 @@ class VolumeProcedure:
             self.configure(vm, with_volume(vm.spec, volume.index, volume.spec))
             self.log.remove(volume)
             self.core.outcomes.succeed(
-                task, f"volume {volume.title} is attached to VM {vm.title}", vm
+                task, f"volume {volume.title} was attached to VM {vm.title}", vm
             )
         vm.holds.drop(task)
 
@@ -101,12 +101,12 @@ class VolumeProcedure:
         """End an attachment that failed, wherever it may have begun."""
         with self.core.store.transaction():
             self.log.put(volume.id, volume.spec, VolumeState.DETACHING, volume.vm_number)
-            self.core.tasks.set_wait_reason(task, f"is undone, because {reason}")
+            self.core.tasks.set_wait_reason(task, f"rolling back because {reason}")
         if vm is not None:
             await self.plugging.settle(vm, vm.epoch)
             vm.holds.drop(task)
         with self.core.store.transaction():
-            self.core.outcomes.fail(task, f"volume {volume.title} is not attached: {reason}", vm)
+            self.core.outcomes.fail(task, f"volume {volume.title} was not attached: {reason}", vm)
         await self.free(volume, None)
 
     def hold(self, volume: LooseVolume, vm: Vm, task: Task) -> None:
@@ -125,7 +125,7 @@ class VolumeProcedure:
                 self.configure(vm, with_volume(vm.spec, volume.index, volume.spec))
                 self.log.remove(volume)
                 self.core.outcomes.fail(
-                    task, f"volume {volume.title} stays attached: {refusal}", vm
+                    task, f"volume {volume.title} is still attached: {refusal}", vm
                 )
             vm.holds.drop(task)
             return
@@ -145,11 +145,11 @@ class VolumeProcedure:
         with self.core.store.transaction():
             self.log.put(volume.id, replace(volume.spec, index=0), VolumeState.FREE)
             if task is not None:
-                self.core.outcomes.succeed(task, f"volume {volume.title} is detached", vm)
+                self.core.outcomes.succeed(task, f"volume {volume.title} was detached", vm)
 
     async def resize(self, found: FoundVolume, size_bytes: int, task: Task) -> None:
         """Enlarge a volume at its array, and then let its guests see that."""
-        vm, text = found.vm, f"volume {found.title} has {format_size(size_bytes)} now"
+        vm, text = found.vm, f"volume {found.title} was resized to {format_size(size_bytes)}"
         try:
             await self.repetition.attempt(
                 lambda: self.arrays.resize(found.id, found.spec, size_bytes)
@@ -184,12 +184,10 @@ class VolumeProcedure:
         member = int(details) if details and task.kind in (ATTACH, DETACH) else 0
         volume = self.volume_of(task, member)
         if volume is None and member:
-            self.core.tasks.fail(task, f"{RESTARTED} before anything changed; repeat the request")
+            self.core.tasks.fail(task, f"{RESTARTED} before anything changed; try again")
             return
         if volume is None:
-            self.core.tasks.fail(
-                task, f"{RESTARTED}, and there is no volume {identity} to go on with"
-            )
+            self.core.tasks.fail(task, f"{RESTARTED}, and volume {identity} no longer exists")
             return
         vm = self.core.inventory.vms.get(volume.vm_number)
         if volume.moving and vm is not None:
@@ -201,7 +199,7 @@ class VolumeProcedure:
         elif task.kind == REMOVE:
             self.core.spawn(self.delete(volume, task))
         elif task.kind == ATTACH:
-            self.core.spawn(self.give_up(volume, vm, task, f"{RESTARTED}; repeat the request"))
+            self.core.spawn(self.give_up(volume, vm, task, f"{RESTARTED}; try again"))
         elif member:
             self.core.spawn(self.shared_detachment.resume(volume, vm, task))
         else:

@@ -39,5 +39,5 @@ class Repetition:
                 return
             except FusionError as failure:
                 if task is not None:
-                    self.core.tasks.set_wait_reason(task, f"waits: {failure}")
+                    self.core.tasks.set_wait_reason(task, f"waiting: {failure}")
             await self.core.clock.sleep(self.retry_s)

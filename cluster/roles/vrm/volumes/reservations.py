@@ -65,10 +65,10 @@ class ReservationService(ReservationsServicer):
         command.check()
         index = self.volumes.log.member(found, vm).index
         if vm.host is None or vm.state not in (VmState.RUNNING, VmState.MIGRATING):
-            raise Refused(f"VM {vm.title} is {vm.state}, and only running guests send commands")
+            raise Refused(f"VM {vm.title} is {vm.state}, and only running guests can send commands")
         state = await self.hosts.send(vm.host, vm, index, command)
         with self.core.store.transaction():
-            text = f"VM {vm.title} sent the command {command.action} for volume {found.title}"
+            text = f"VM {vm.title} sent the {command.action} command for volume {found.title}"
             self.core.events.emit_about(vm, Severity.INFO, CHANGED, text)
         return self.entry(found, state)
 
@@ -76,9 +76,9 @@ class ReservationService(ReservationsServicer):
         """Return the command of a request, with the defaults for what that leaves out."""
         action, key, wanted = command_from_message(request.command)
         if request.victim and (key or action is not Action.PREEMPT):
-            raise InvalidInput("victim: name one only to preempt, and in place of its key")
+            raise InvalidInput("victim: only valid with preempt, instead of a key")
         if request.all_others and (key or request.victim or action is not Action.PREEMPT):
-            raise InvalidInput("all_others: this only goes with preempt, without a key or victim")
+            raise InvalidInput("all_others: only valid with preempt, and without a key or victim")
         if action is Action.REGISTER:
             key = key or vm.number
         elif action is Action.RESERVE:
@@ -88,8 +88,8 @@ class ReservationService(ReservationsServicer):
             key = key or self._key_of(state, request.volume, request.victim)
             if key != state.holder_key and wanted not in (None, state.type):
                 raise Refused(  # SCSI ignores it, and the operator would rely on it
-                    "type: only preempting the holder sets one, or the key 0 where all registered "
-                    "VMs are holders; leave it out"
+                    "type: can only be set when preempting the holder, or key 0 if all registered "
+                    "VMs are holders; remove it"
                 )
         return ReservationCommand(action, key, wanted)
 
@@ -97,7 +97,9 @@ class ReservationService(ReservationsServicer):
         """Return the key of a VM, by default that of the holder. Raises ``Refused``."""
         other = self.core.inventory.vm(victim) if victim else None
         if other is None and not state.holder:
-            raise Refused(f"no single VM holds a reservation of {volume}; name the VM to preempt")
+            raise Refused(
+                f"no single VM holds a reservation on {volume}; specify the VM to preempt"
+            )
         if other is not None and other.number not in state.keys:
             raise Refused(f"VM {other.title} is not registered, so there is nothing to preempt")
         return state.holder_key if other is None else state.keys[other.number]

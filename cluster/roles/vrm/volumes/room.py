@@ -62,8 +62,8 @@ class Room:
             if space.name == datastore and free_bytes < needed_bytes:
                 raise Refused(
                     LackOfRoom(
-                        f"datastore {datastore} has {format_size(max(free_bytes, 0))} free, "
-                        f"and {format_size(needed_bytes)} are needed; expand it, or choose another"
+                        f"datastore {datastore} has {format_size(max(free_bytes, 0))} free, but "
+                        f"{format_size(needed_bytes)} is needed; expand it, or choose another"
                     )
                 )
         return needed_bytes

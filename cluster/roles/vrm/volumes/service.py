@@ -247,7 +247,7 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
 
 def _size(size_bytes: int) -> int:
     if size_bytes > MAX_SIZE_BYTES:
-        raise InvalidInput("size: this is more than any array can hold; write for example 100GiB")
+        raise InvalidInput("size: too large for any array; use a size such as 100GiB")
     return size_bytes
 
 

@@ -81,12 +81,12 @@ class SharedDetachment:
                 if refused and vm is not None and await self._attach_again(volume, vm):
                     self._keep(volume, vm, task, failure)
                     return
-                self.core.tasks.set_wait_reason(task, f"waits: {failure}")
+                self.core.tasks.set_wait_reason(task, f"waiting: {failure}")
             await self.core.clock.sleep(self.repetition.retry_s)
         with self.core.store.transaction():
             self.log.remove(volume)
             whose = "its VM" if vm is None else f"VM {vm.title}"
-            self.core.outcomes.succeed(task, f"volume {volume.title} is detached from {whose}", vm)
+            self.core.outcomes.succeed(task, f"volume {volume.title} was detached from {whose}", vm)
         if vm is not None:
             vm.holds.drop(task)
 
@@ -115,7 +115,7 @@ class SharedDetachment:
 
     def _fail(self, volume: Volume, vm: Vm, task: Task, reason: FusionError) -> None:
         with self.core.store.transaction():
-            self.core.outcomes.fail(task, f"volume {volume.title} stays attached: {reason}", vm)
+            self.core.outcomes.fail(task, f"volume {volume.title} is still attached: {reason}", vm)
         vm.holds.drop(task)
 
     def _configure(self, vm: Vm, spec: VmSpec) -> None:

@@ -38,8 +38,8 @@ class SharedVolumes:
         found = self.log.find(name)
         if not found.spec.shared:
             raise InvalidInput(
-                f"volume {found.title} is not shared; 'fusion volume create --shared' makes one "
-                "that is"
+                f"volume {found.title} is not shared; create a shared one with 'fusion volume "
+                "create --shared'"
             )
         return found
 

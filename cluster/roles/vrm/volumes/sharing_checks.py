@@ -17,7 +17,7 @@ from fusion.storage.attached_volumes import MAX_VOLUMES, is_first
 from fusion.storage.shared_volumes import MAX_MEMBERS
 from fusion.vms.states import VmState
 
-_FIRST = "the array of its first volume decides which host has the VM"
+_FIRST = "the first volume's array decides which host owns the VM"
 
 
 @dataclass(eq=False)
@@ -36,9 +36,11 @@ class SharingChecks:
         """Check that a shared volume can be attached to one more VM."""
         self._check_ready(volume, vm)
         if vm in volume.members:
-            raise Refused(f"volume {volume.title} is attached to VM {vm.title} already")
+            raise Refused(f"volume {volume.title} is already attached to VM {vm.title}")
         if len(volume.members) + len(self.log.moving_shares(volume.id)) >= MAX_MEMBERS:
-            raise Refused(f"{MAX_MEMBERS} VMs have volume {volume.title}, and no more are possible")
+            raise Refused(
+                f"volume {volume.title} is already attached to the maximum of {MAX_MEMBERS} VMs"
+            )
         if not vm.spec.volumes:
             raise Refused(
                 f"volume {volume.title} is shared, so it cannot be the first volume of VM "
@@ -48,8 +50,8 @@ class SharingChecks:
             raise Refused(
                 blocked_by(
                     ObstacleKind.SETTING,
-                    f"VM {vm.title} is protected by a standby, whose takeover would repeat writes "
-                    f"that may be conflicts by then; run 'fusion vm unprotect {vm.name}' first",
+                    f"VM {vm.title} is protected by a standby, and a takeover would repeat writes "
+                    f"that may conflict by then; run 'fusion vm unprotect {vm.name}' first",
                 )
             )
         self.core.hooks.check_member(vm)
@@ -62,7 +64,9 @@ class SharingChecks:
         """Return the VM that can lose a shared volume now: ``vm``, or else the only one."""
         if vm is None and len(volume.members) > 1:
             names = some_of([each.name for each in volume.members])
-            raise InvalidInput(f"vm: volume {volume.title} is shared by {names}; name one of them")
+            raise InvalidInput(
+                f"vm: volume {volume.title} is shared by {names}; specify one of them"
+            )
         if vm is None and not volume.members:
             raise Refused(f"volume {volume.title} is {volume.state}, so there is nothing to detach")
         vm = vm or volume.members[0]
@@ -76,8 +80,8 @@ class SharingChecks:
         rest = vm.spec.volumes[1:] if is_first(vm.spec, volume.index) else ()
         if rest and rest[0].shared:
             raise Refused(
-                f"the shared volume {rest[0].name or rest[0].id} would become the first one of VM "
-                f"{vm.title}, and {_FIRST}; detach that first"
+                f"shared volume {rest[0].name or rest[0].id} would become the first volume of VM "
+                f"{vm.title}, and {_FIRST}; detach the shared volume first"
             )
 
     def _check_ready(self, volume: FoundVolume, vm: Vm) -> None:
@@ -85,11 +89,11 @@ class SharingChecks:
         moving = self.log.get(volume.id, vm.number)
         if moving is not None:
             raise Refused(
-                f"volume {volume.title} is {moving.state} at VM {vm.title}; wait for its end"
+                f"volume {volume.title} is {moving.state} on VM {vm.title}; wait for that to finish"
             )
         if volume.state in (VolumeState.CREATING, VolumeState.DELETING):
-            raise Refused(f"volume {volume.title} is {volume.state}; wait for the end of that")
+            raise Refused(f"volume {volume.title} is {volume.state}; wait for that to finish")
         for task in self.core.tasks.under_way():
             if task.entity == str(volume.id) and task.kind not in (ATTACH, DETACH):
                 busy = f"volume {volume.title} is busy with task {task.id} ({task.kind})"
-                raise Refused(f"{busy}; wait")
+                raise Refused(f"{busy}; wait for it to finish")

@@ -92,10 +92,10 @@ class VolumeSnapshotLog:
         snapshot = self.named(volume.id, name)
         if snapshot is None:
             names = [each.name for each in self.of_volume(volume.id) if each.name]
-            hint = suggestion(name, names, "'fusion volume snapshot list' shows all")
+            hint = suggestion(name, names, "'fusion volume snapshot list' shows all snapshots")
             raise NotFound(f"volume {volume.title} has no snapshot {name!r}; {hint}")
         if snapshot.state is not SnapshotState.READY:
-            raise Refused(f"{snapshot.title} is {snapshot.state}; wait for the end of that")
+            raise Refused(f"{snapshot.title} is {snapshot.state}; wait for that to finish")
         return snapshot
 
     # Changes, each within a transaction

@@ -56,7 +56,8 @@ class VolumeSnapshots:
         found = self.volumes.find(volume)
         if self.log.named(found.id, name) is not None:
             raise InvalidInput(
-                f"name: volume {found.title} has a snapshot {name} already; choose another"
+                f"name: volume {found.title} already has a snapshot named {name}; choose another "
+                "name"
             )
         check_no_data(self.core, found.vm, found.index, NotWithProgram.COPY)
         self.checks.check_settled(found)
@@ -74,7 +75,7 @@ class VolumeSnapshots:
         if snapshot.copies:
             copies = ", ".join(task.id for task in snapshot.copies)
             raise Refused(
-                f"{snapshot.title} is being copied by task {copies}; wait, or cancel that"
+                f"{snapshot.title} is being copied by task {copies}; wait, or cancel the task"
             )
         self.checks.check_settled(found)
         with self.core.store.transaction():
@@ -97,7 +98,7 @@ class VolumeSnapshots:
             with self.core.store.transaction():
                 self.log.set_state(snapshot, SnapshotState.DELETING)
                 self.core.outcomes.fail(
-                    task, caused_by(f"there is no {snapshot.title}: {failure}", failure)
+                    task, caused_by(f"failed to take {snapshot.title}: {failure}", failure)
                 )
             await self.drop(snapshot, None)
             return

@@ -59,12 +59,12 @@ class CopySources:
         }
         kind, colon, rest = text.partition(":")
         if colon and kind not in finders:
-            raise InvalidInput(f"source: {kind!r} is none of {', '.join(finders)}")
+            raise InvalidInput(f"source: {kind!r} is not one of {', '.join(finders)}")
         name, _, part = (rest if colon else text).partition("/")
         kinds = [kind] if colon else self._kinds(name)
         if len(kinds) > 1:
             forms = " or ".join(f"{each}:{text}" for each in kinds)
-            raise InvalidInput(f"source: {name} has several meanings; write {forms}")
+            raise InvalidInput(f"source: {name} is ambiguous; use {forms}")
         return finders[kinds[0]](name, part)
 
     def _kinds(self, name: str) -> list[str]:
@@ -80,7 +80,7 @@ class CopySources:
         if not kinds:
             known = [each for texts in names.values() for each in texts if each]
             hint = suggestion(name, known, "'fusion volume list' shows all volumes")
-            raise NotFound(f"there is no volume, VM or template {name!r}; {hint}")
+            raise NotFound(f"there is no volume, VM or template named {name!r}; {hint}")
         return kinds
 
     def _of_volume(self, name: str, snapshot: str) -> CopySource:

@@ -124,7 +124,7 @@ class VmSwapFiles:
         return any(file.size_bytes >= wanted.size_bytes for file in found if file is not None)
 
     def _refusal(self, vm: Vm) -> Refused:
-        changed = "its memory changed while its swap file was made; repeat the request"
+        changed = "its memory size changed while its swap file was being created; try again"
         return Refused(self._arrays[_home(vm)].refusals.get(vm.number, changed))
 
     def _next_round(self, name: str) -> asyncio.Future[FusionError | None]:
@@ -155,7 +155,7 @@ class VmSwapFiles:
                 await self._round(array)
             except FusionError as error:
                 array.known = False
-                failure = ArrayUnavailable(f"its swap file cannot be made: {error}")
+                failure = ArrayUnavailable(f"its swap file can't be created: {error}")
             for waiter in waiters:
                 if not waiter.done():
                     waiter.set_result(failure)
@@ -215,7 +215,9 @@ class VmSwapFiles:
             self._warned.discard(number)
         elif vm.works and not vm.holds.tasks and number not in self._warned:
             self._warned.add(number)
-            text = f"VM {vm.title} runs without a swap file beside its first volume: {reason}"
+            text = (
+                f"VM {vm.title} is running without a swap file next to its first volume: {reason}"
+            )
             self._core.events.emit_about(vm, Severity.WARNING, NO_ROOM, text)
 
 

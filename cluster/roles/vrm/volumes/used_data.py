@@ -98,7 +98,7 @@ class UsedDataCopies:
             stalled_s = min(stalled_s, asked_s) if why_stalled else math.inf
             if clock.now() - stalled_s >= self._patience_s:
                 raise Refused(why_stalled)
-            self.core.tasks.set_wait_reason(task, why_stalled and f"waits: {why_stalled}")
+            self.core.tasks.set_wait_reason(task, why_stalled and f"waiting: {why_stalled}")
             self._publish(found, task, copy)
             ends_s = self._model.ends_s(copy)
             if ends_s - clock.now() <= _ROUNDING_S:
@@ -114,7 +114,7 @@ class UsedDataCopies:
         if order.host and found.vm is not None and (lost := self.live.why_lost(found.vm, order)):
             raise Refused(lost)
         if missed := [array for array in arrays if host is not None and host.misses([array])]:
-            return f"storage {missed[0]} does not answer host {order.host}"
+            return f"storage {missed[0]} is not responding to host {order.host}"
         try:
             self.room.check_served(found, order.datastore)
         except ArrayUnavailable as blocked:
@@ -129,8 +129,8 @@ class UsedDataCopies:
 
     def _announce(self, found: FoundVolume, task: Task, left_bytes: int) -> None:
         text = (
-            f"volume {found.title} has {format_size(left_bytes)} to copy, which takes at least "
-            f"{format_duration(math.ceil(left_bytes / self._model.bytes_s))}"
+            f"volume {found.title} has {format_size(left_bytes)} to copy, which will take at "
+            f"least {format_duration(math.ceil(left_bytes / self._model.bytes_s))}"
         )
         self.core.events.emit_about(found.vm, Severity.INFO, COPYING, text, task=task)
 

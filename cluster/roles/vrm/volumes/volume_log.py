@@ -249,8 +249,8 @@ class VolumeLog:
             if name in (volume.spec.name, str(volume.id)) and name:
                 return volume
             names += [volume.spec.name] if volume.spec.name else []
-        hint = suggestion(name, names, "'fusion volume list' shows all")
-        raise NotFound(f"there is no volume {name!r}; {hint}")
+        hint = suggestion(name, names, "'fusion volume list' shows all volumes")
+        raise NotFound(f"volume {name!r} not found; {hint}")
 
     # Changes, which are part of the caller's transaction
 

@@ -45,5 +45,5 @@ def build(
     core.hooks.swept.follow(watch.update)
     core.hooks.waits_changed.follow(watch.update_soon)
     core.published.serve(WaitsService(core, watch))
-    text = "VMs that cannot work or be restarted now, by what they wait for"
+    text = "VMs that currently can't run or be restarted, by what they are waiting for"
     core.published.gauge("fusion_vrm_open_waits", text, watch.count_open, "cause")

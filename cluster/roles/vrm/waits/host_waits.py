@@ -192,4 +192,4 @@ def _why_no_other(vm: Vm) -> str:
         return "the VM is pinned to it"
     if vm.disk_copies:
         return "no host with a copy is up"
-    return "it has the VM's disks" if vm.spec.local_host else "no other host answers"
+    return "it has the VM's disks" if vm.spec.local_host else "no other host is responding"

@@ -98,7 +98,7 @@ class _NeedsOutlook:
         wait = Wait(vm, Cause.BOOT_NEEDS, format_needs(lacking), from_s)
         timeout_s = self._vms[vm].spec.boot_needs_timeout_s
         if timeout_s and due_s >= from_s + timeout_s:
-            return replace(wait, detail=f"it gives up after {format_span(timeout_s)}")
+            return replace(wait, detail=f"it will give up after {format_span(timeout_s)}")
         return replace(wait, due_s=due_s)
 
     def _with_cycles(self, waits: dict[str, Wait]) -> dict[str, Wait]:

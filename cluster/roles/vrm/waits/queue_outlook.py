@@ -119,7 +119,7 @@ def _boot_ends_s(waits: Mapping[Vm, Sequence[Wait]]) -> dict[Vm, float]:
 
 def _with_turn(wait: Wait, starts_s: float | None, queue_s: float) -> Wait:
     if wait.cause is Cause.QUEUE and starts_s is not None:
-        detail = wait.detail if starts_s < math.inf else "VMs of a higher priority can't start yet"
+        detail = wait.detail if starts_s < math.inf else "higher-priority VMs can't start yet"
         return replace(wait, due_s=starts_s, detail=detail)
     if not wait.leads_to(Cause.QUEUE):
         return wait

@@ -78,7 +78,7 @@ class WaitWatch:
             lost_s = {vm: at_s for vm, at_s in self._lost_vms().items() if self._is_awaited(vm)}
             return self._outlook.complete(list(filter(self._is_outage, declared)), lost_s)
         except Exception:  # a defect here must cost explanations, and not the failovers
-            log.exception("the waits of VMs could not be collected")
+            log.exception("failed to determine what VMs are waiting for")
             return []
 
     def _is_awaited(self, vm: Vm) -> bool:

@@ -145,7 +145,7 @@ def test_a_report_is_repeated_after_an_absence_of_the_vrm_which_is_logged_once()
                 await world.vrm_up()
                 await until(lambda: len(world.vrm.known) == 2, "both registered again")
                 heard = len(world.vrm.reports)
-                await until(lambda: len(world.vrm.reports) > heard, "reports again")
+                await until(lambda: len(world.vrm.reports) > heard, "is reporting again")
                 assert list(world.vrm.registrations[-1].vms.vm_number) == [1]
                 assert list(await world.listed()) == ["i-00000001"]
         lines = [line["event"] for line in logs if "heartbeat" in line["event"]]

@@ -102,7 +102,7 @@ def test_a_running_vm_is_reconfigured_by_field_mask() -> None:
             assert (cpu.limit_mhz, cpu.shares) == (900.0, before.shares)
             status, why = await refusal(world.orders.ReconfigureVm(change("boot_s")))
             assert status is grpc.StatusCode.FAILED_PRECONDITION
-            assert why.startswith("boot_s: can be changed only while VM")
+            assert why.startswith("boot_s: can only be changed while VM")
             status, why = await refusal(world.orders.ReconfigureVm(change("cpu.shares")))
             assert status is grpc.StatusCode.INVALID_ARGUMENT
             assert "cpu.shares: 0 is too few" in why
@@ -131,7 +131,7 @@ def test_some_of_a_batch_are_refused_and_the_others_start() -> None:
             assert list(reasons) == ["i-00000002", "i-00000003", "web-01", "i-00000005"]
             assert "memory" in reasons["i-00000002"]
             assert "vcpus: 0 is too few" in reasons["i-00000003"]
-            assert "looks like i-00000001" in reasons["web-01"]
+            assert "IDs look like i-00000001" in reasons["web-01"]
             assert "workload" in reasons["i-00000005"]
             assert list(await world.listed()) == ["i-00000001", "i-00000006"]
 
@@ -218,13 +218,13 @@ def test_late_and_misdirected_requests_are_refused() -> None:
 
             code, details = await refused(incarnation=1)
             assert code is grpc.StatusCode.FAILED_PRECONDITION
-            assert details == "host cna-01 is incarnation 2 now; the request was for 1"
+            assert details == "host cna-01 is now at incarnation 2; the request was for 1"
             code, details = await refused(vrm_generation=0)
             assert code is grpc.StatusCode.FAILED_PRECONDITION
             assert "generation 1 has taken over" in details
             code, details = await refused(session=0)
             assert code is grpc.StatusCode.FAILED_PRECONDITION
-            assert "session 0 of host cna-01, which has ended" in details
+            assert "host cna-01's session 0, which has ended" in details
             code, details = await refused(request_id="")
             assert code is grpc.StatusCode.INVALID_ARGUMENT
             code, details = await refused(host="cna-77")

@@ -26,7 +26,7 @@ def test_a_host_registers_once_it_has_booted() -> None:
             assert not world.vrm.registrations
             assert not (await world.orders.ListHosts(agent_pb2.ListHostsRequest())).hosts
             peer = SimulatedNetwork(world.fabric, "peer").channel("chassis-1")
-            with pytest.raises(grpc.aio.AioRpcError, match="no host here has power"):
+            with pytest.raises(grpc.aio.AioRpcError, match="no host here is powered on"):
                 await arbiter_pb2_grpc.ArbiterStub(peer).Ping(arbiter_pb2.PingRequest())
             await until(lambda: world.vrm.known == {"cna-01": 2}, "registration")
             assert 60.0 <= world.clock.now() < 61.0

@@ -381,11 +381,11 @@ def test_a_pair_needs_a_running_vm_with_one_standby() -> None:
             again = world.protection()
             again.pair, again.domain.epoch = "p-2", PAIRED
             again.epoch_paired, again.epoch_alone, again.epoch_taken = 8, 9, 10
-            with pytest.raises(Failure, match="has a standby already"):
+            with pytest.raises(Failure, match="already has a standby"):
                 await world.orders.ProtectVm(again)
             again.standby = SOURCE
             again.command.CopyFrom(world.command(SOURCE))
-            with pytest.raises(Failure, match="on another one"):
+            with pytest.raises(Failure, match="on a different host"):
                 await world.orders.ProtectVm(again)
 
     in_virtual_time(run())

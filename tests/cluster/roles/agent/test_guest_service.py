@@ -360,7 +360,7 @@ def test_a_write_at_a_barred_epoch_voids_the_copy() -> None:
             assert await client.append(2) is UNAVAILABLE
             await until(lambda: world.notices("vm.discarded"), "the VRM has the notice")
             assert not world.states()
-            assert "refused to write" in world.notices("vm.discarded")[0].message
+            assert "refused its write" in world.notices("vm.discarded")[0].message
             assert on_volume(world) == 1
 
     in_virtual_time(scenario())

@@ -251,9 +251,9 @@ def test_the_ledger_of_a_guest_that_still_writes_is_not_exported() -> None:
         async with storing(Migration()) as world:
             await world.begin()
             ledgers = world.agent._storage.ledgers
-            with pytest.raises(Refused, match="i-00000001 is not handed over; its guest may"):
+            with pytest.raises(Refused, match="i-00000001 hasn't been handed over; its guest may"):
                 ledgers.transfer.export_ledger(SOURCE, 1)
-            with pytest.raises(NotFound, match="cna-02 has no VM i-00000001"):
+            with pytest.raises(NotFound, match="VM i-00000001, which is not on host cna-02"):
                 ledgers.transfer.import_ledger(DESTINATION, 1, b"{}")
             with pytest.raises(InvalidInput, match="damaged"):
                 ledgers.transfer.import_ledger(SOURCE, 1, b"{}")
@@ -419,7 +419,7 @@ def test_only_a_migrating_vm_can_be_handed_over() -> None:
     async def scenario() -> None:
         async with storing(Migration()) as world:
             await world.run_vms(disk_vm())
-            with pytest.raises(Refused, match="no longer migrates"):
+            with pytest.raises(Refused, match="no longer migrating"):
                 world.freeze()
             assert world.states() == [VmState.RUNNING]
             assert not world.held().causes

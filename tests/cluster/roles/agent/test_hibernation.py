@@ -84,7 +84,7 @@ def test_a_vm_hibernates_and_wakes_once(arrays: Any) -> None:
             await world.orders.WakeVm(waking(world, "o-3", AWAKE + 1))
             void = await ended(world, "o-3")
             assert void.outcome == FAILED
-            assert "void" in void.reason
+            assert "no longer valid" in void.reason
             assert not world.agent._host_group.current_view().hosts.memory_expected_bytes.any()
 
     in_virtual_time(scenario())
@@ -103,7 +103,7 @@ def test_orders_for_another_copy_are_refused_and_change_nothing() -> None:
                     await world.orders.HibernateVm(hibernation(world, **other))
             with fails_with(REFUSED, "has VM i-00000001"):
                 await world.orders.WakeVm(waking(world))
-            with fails_with(NOT_FOUND, "no order 'o-9'"):
+            with fails_with(NOT_FOUND, "command 'o-9'"):
                 await world.orders.FollowImageOrder(pb.FollowImageOrderRequest(order="o-9"))
             assert world.states_at(world.agent) == {VM: VmState.RUNNING}
 

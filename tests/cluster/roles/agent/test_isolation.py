@@ -90,7 +90,7 @@ def test_an_isolated_host_follows_the_setting_of_its_cluster(
             await until(lambda: world.notices("host.rejoined"), "the VRM has the notice")
             kinds = [notice.kind for notice in world.notices()]
             assert kinds == ["host.isolated", "host.rejoined"]
-            done = "its VMs run on" if response is RUN else "halted 1 of its VMs"
+            done = "its VMs keep running" if response is RUN else "halted 1 of its VMs"
             assert done in world.notices()[0].message
             await world.at(world.clock.now() + 3.1)
             assert not await says_isolated(world)

@@ -79,8 +79,8 @@ def test_a_vm_does_not_start_if_its_array_bars_it_or_is_silent() -> None:
             reply = await world.start(both, disk_vm("one"), disk_vm("late"), epoch=6)
             reasons = {each.vm: each.reason for each in reply.refusals}
             assert list(reasons) == [VM, "i-00000003"]
-            assert "san-2 did not open its volumes: it isn't responding" in reasons[VM]
-            assert "does not let it in at epoch 6" in reasons["i-00000003"]
+            assert "san-2 failed to open its volumes: it isn't responding" in reasons[VM]
+            assert "refused it at epoch 6" in reasons["i-00000003"]
             assert [each.silent_array for each in reply.refusals] == ["san-2", ""]
             assert list(await world.listed()) == ["i-00000002"]
 
@@ -103,7 +103,7 @@ def test_a_vm_is_frozen_at_the_end_of_a_lease_and_resumes_at_its_renewal() -> No
             assert list(rows.held_vm) == [1]
             assert list(rows.held_cause) == [registry_pb2.HOLD_CAUSE_LEASE]
             [notice] = world.notices("vm.held")
-            assert "its lease on san-2 has ended" in notice.message
+            assert "its lease on san-2 has expired" in notice.message
             assert notice.severe
             await until(lambda: list(world.vrm.reports[-1].storage_less) == ["cna-01"], "say so")
             world.fabric.wires.mend("chassis-1", "san-2", Plane.STORAGE)
@@ -257,7 +257,7 @@ def test_a_copy_is_discarded_once_an_array_has_a_later_epoch() -> None:
             await until(lambda: world.notices("vm.discarded"), "the VRM has the notice")
             [notice] = world.notices()
             assert (notice.host, notice.vm_number, notice.severe) == ("cna-01", 1, True)
-            assert "stale copy, because storage san-1 has fenced it" in notice.message
+            assert "stale copy because storage san-1 has fenced it" in notice.message
 
     in_virtual_time(scenario())
 

@@ -174,10 +174,10 @@ def test_requests_of_an_ended_session_are_refused() -> None:
     membership = Membership()
     membership.note_registered({"cna-01": 1}, session=7)
     membership.accept_session("cna-01", 1, session=7)
-    with pytest.raises(Refused, match="session 6 of host cna-01, which has ended"):
+    with pytest.raises(Refused, match="host cna-01's session 6, which has ended"):
         membership.accept_session("cna-01", 1, session=6)
     membership.accept_generation(2)  # a restarted VRM continues the numbers of its sessions
-    with pytest.raises(Refused, match="its session is 7 now"):
+    with pytest.raises(Refused, match="the current session is 7"):
         membership.accept_session("cna-01", 1, session=6)
 
 

@@ -279,19 +279,19 @@ def test_a_repeated_request_is_one_migration_whose_outcome_is_kept() -> None:
 def test_an_invalid_request_is_refused_and_changes_nothing() -> None:
     async def scenario() -> None:
         async with migrating(MigrationWorld()) as world:
-            with fails_with(grpc.StatusCode.NOT_FOUND, "has no VM"):
+            with fails_with(grpc.StatusCode.NOT_FOUND, "is not on host"):
                 await world.migrate(vm=7)
-            with fails_with(grpc.StatusCode.INVALID_ARGUMENT, "to another one"):
+            with fails_with(grpc.StatusCode.INVALID_ARGUMENT, "choose another host"):
                 await world.migrate(destination=SOURCE)
             with fails_with(grpc.StatusCode.INVALID_ARGUMENT, "downtime"):
                 await world.migrate(settings=replace(PLAIN, downtime_s=0.0))
             late = world.request()
             late.domain.epoch = EPOCH - 1
-            with fails_with(REFUSED, "has epoch 4"):
+            with fails_with(REFUSED, "is at epoch 4"):
                 await world.orders.MigrateVm(late)
             back = world.request()
             back.epoch_back = THERE
-            with fails_with(grpc.StatusCode.INVALID_ARGUMENT, "above the one before"):
+            with fails_with(grpc.StatusCode.INVALID_ARGUMENT, "higher than the one before"):
                 await world.orders.MigrateVm(back)
             old = world.request()
             old.command.incarnation = 2
@@ -369,7 +369,7 @@ def test_a_hanging_host_delays_no_cancellation() -> None:
 
 @pytest.mark.parametrize(
     ("memory_bytes", "incarnation", "said"),
-    [(1 * GIB, 1, "memory free"), (16 * GIB, 2, "incarnation 1 now")],
+    [(1 * GIB, 1, "memory free"), (16 * GIB, 2, "now at incarnation 1")],
 )
 def test_a_destination_returns_the_reason_of_its_refusal(
     memory_bytes: int, incarnation: int, said: str

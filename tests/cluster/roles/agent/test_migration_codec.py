@@ -45,7 +45,7 @@ def test_damage_is_detected(compression: Compression, data: st.DataObject) -> No
     try:
         whole = unpacked(bytes(frame), compression, len(DATA))
     except FusionError as error:
-        assert f"packed with {compression} arrived damaged" in str(error)
+        assert f"compressed with {compression} arrived damaged" in str(error)
     else:
         assert whole == DATA  # an unused bit of the header
 

@@ -97,7 +97,7 @@ def test_pages_damaged_in_transit_end_the_migration(monkeypatch: pytest.MonkeyPa
                 await world.migrate(small_vm())
                 outcome = await world.outcome()
             assert (outcome.phase, outcome.epoch) == (STAYED, EPOCH)
-            assert "did not arrive as they were" in outcome.reason
+            assert "corrupted in transit" in outcome.reason
             assert world.states_at(world.agent) == {VM: VmState.RUNNING}
             await world.settled()
             assert not world.expected_bytes()
@@ -129,13 +129,13 @@ def test_a_network_below_its_nominal_rate_causes_no_timeout() -> None:
 @pytest.mark.parametrize(
     ("strange", "why"),
     [
-        ([pb.Outgoing(data=b"of no pages")], "data arrived without the pages"),
-        ([pb.Outgoing(pages=ONE_PAGE)] * 2, "without the data of its pages"),
+        ([pb.Outgoing(data=b"of no pages")], "data arrived without its pages"),
+        ([pb.Outgoing(pages=ONE_PAGE)] * 2, "without its page data"),
         (
             [pb.Outgoing(pages=ONE_PAGE), pb.Outgoing(data=b"of no page")],
             "10 bytes instead of 4096",
         ),
-        ([pb.Outgoing()], "went on with nothing"),
+        ([pb.Outgoing()], "unexpected message in a migration: nothing"),
     ],
 )
 def test_invalid_messages_of_a_source_leave_no_copy(strange: list[pb.Outgoing], why: str) -> None:
@@ -204,7 +204,7 @@ def test_written_pages_can_be_read(compression: Compression, sample: float) -> N
 
 def test_pages_of_another_version_are_detected() -> None:
     writer, reader = PageWriter(SEED, Compression.NONE, 1.0), PageReader(8, MEMORY, MEMORY_BYTES)
-    with pytest.raises(Refused, match="did not arrive as they were"):
+    with pytest.raises(Refused, match="corrupted in transit"):
         send(writer, all_pages(), reader)
 
 
@@ -295,5 +295,5 @@ def test_the_state_of_a_guest_arrives_as_it_was(
 
 
 def test_an_invalid_state_is_refused() -> None:
-    with pytest.raises(InvalidInput, match="no state"):
+    with pytest.raises(InvalidInput, match="invalid guest state"):
         GuestState.unpacked(b"short")

@@ -132,14 +132,14 @@ def test_a_cancelled_migration_is_refused_if_it_arrives_later() -> None:
             await world.at(world.clock.now() + 2.0)
             await world.other.migrations.cancel(given_up_there(MIGRATION))
             await until(lambda: not world.expected_bytes(), "its room is given up")
-            assert "the VRM ended migration" in (await world.outcome()).reason
+            assert "the VRM aborted migration" in (await world.outcome()).reason
             with pytest.raises(NotFound):
                 await world.other.migrations.cancel(given_up_there("m-2"))
             await world.migrate(migration="m-2")  # which was still under way
-            assert "the VRM ended migration m-2" in (await world.outcome("m-2")).reason
+            assert "the VRM aborted migration m-2" in (await world.outcome("m-2")).reason
             await world.migrate(migration="m-3")
             await world.in_phase(HAND_OVER, "m-3")
-            await until(lambda: world.other.migrations.incoming[0].deciding, "the hand-over")
+            await until(lambda: world.other.migrations.incoming[0].deciding, "the handover")
             with pytest.raises(Refused, match="is being handed over"):
                 await world.other.migrations.cancel(given_up_there("m-3"))
             assert (await world.outcome("m-3")).phase == MOVED
@@ -166,7 +166,7 @@ def test_a_guest_whose_lease_has_ended_is_not_handed_over() -> None:
             await world.migrate()
             outcome = await world.outcome()
             assert (outcome.phase, outcome.epoch) == (STAYED, EPOCH)
-            assert "its lease on san-1 has ended" in outcome.reason
+            assert "its lease on san-1 has expired" in outcome.reason
             assert world.held().causes is FreezeCause.LEASE
             cut(world, "chassis-1", "san-1", Plane.STORAGE, mend=True)
             await at_source(world, EPOCH)
@@ -226,7 +226,7 @@ def test_a_vm_is_reclaimed_if_the_destination_reaches_no_array() -> None:
             await world.in_phase(HAND_OVER)
             cut(world, "chassis-2", "san-1", Plane.STORAGE)
             outcome = await world.outcome()
-            assert "did not answer for 4.5 s" in outcome.reason
+            assert "didn't respond for 4.5 s" in outcome.reason
             assert outcome.downtime_s == pytest.approx(FINAL_S + LEASE_S / 2, abs=0.01)
             assert running(world, world.agent)
             assert world.expected_bytes(), "the hand-over may have been granted"
@@ -276,7 +276,7 @@ def test_a_vm_fenced_meanwhile_runs_on_neither_host() -> None:
             await world.fence(1, 9)
             outcome = await world.outcome()
             assert (outcome.phase, outcome.epoch) == (STAYED, EPOCH)
-            assert "storage san-1 has epoch 9 of it" in outcome.reason
+            assert "storage san-1 has it at epoch 9" in outcome.reason
             await world.settled()
             assert world.states_at(world.agent) == world.states_at(world.other) == {}
             assert not world.expected_bytes()

@@ -67,9 +67,9 @@ def test_an_added_client_ends_by_itself_and_can_return() -> None:
 @pytest.mark.parametrize(
     ("specs", "problem"),
     [
-        ([a_client()], "there is a client shop already"),
-        ([EXTRA, EXTRA], "there is a client extra already"),
-        ([EXTRA, ClientSpec("", "web-01")], "a client has a name"),
+        ([a_client()], "client shop already exists"),
+        ([EXTRA, EXTRA], "client extra already exists"),
+        ([EXTRA, ClientSpec("", "web-01")], "a client needs a name"),
     ],
 )
 def test_bad_clients_are_refused_together(specs: list[ClientSpec], problem: str) -> None:
@@ -79,7 +79,9 @@ def test_bad_clients_are_refused_together(specs: list[ClientSpec], problem: str)
             with pytest.raises(grpc.aio.AioRpcError, match=problem):
                 await add(world, *specs)
             assert len(await world.seen()) == 1
-            with pytest.raises(grpc.aio.AioRpcError, match="no added client has the number 0"):
+            with pytest.raises(
+                grpc.aio.AioRpcError, match="there is no added client with number 0"
+            ):
                 await world.stub.EndClients(pb.EndClientsRequest(client=[0]))
 
     in_virtual_time(scenario())

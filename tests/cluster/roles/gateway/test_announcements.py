@@ -137,7 +137,7 @@ def test_without_an_announcement_the_vrm_is_called() -> None:
 def test_an_announcement_without_content_is_refused(request_: pb.AnnounceRequest) -> None:
     async def scenario() -> None:
         async with running(World()) as world:
-            with pytest.raises(grpc.aio.AioRpcError, match="names a VM by its number"):
+            with pytest.raises(grpc.aio.AioRpcError, match="must include the VM's number"):
                 await world.stub.Announce(request_)
 
     in_virtual_time(scenario())

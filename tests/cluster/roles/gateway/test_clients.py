@@ -156,7 +156,7 @@ def test_results_of_clients_are_reported() -> None:
             assert [(gap.from_s, gap.to_s) for gap in shop.gaps] == [pytest.approx((4.0, 15.0))]
             assert not shop.verified
             assert [client.name for client in await world.seen(["kiosk"])] == ["kiosk"]
-            with pytest.raises(grpc.aio.AioRpcError, match="there is no client nobody"):
+            with pytest.raises(grpc.aio.AioRpcError, match="client nobody not found"):
                 await world.seen(["nobody"])
 
     in_virtual_time(scenario())

@@ -96,8 +96,8 @@ def test_answered_calls_are_not_pending() -> None:
 @pytest.mark.parametrize(
     ("location", "code", "sentence"),
     [
-        ((0, "", 0), grpc.StatusCode.NOT_FOUND, "there is no VM web-01"),
-        ((1, "", 3), UNAVAILABLE, "VM web-01 is on no host"),
+        ((0, "", 0), grpc.StatusCode.NOT_FOUND, "VM web-01 not found"),
+        ((1, "", 3), UNAVAILABLE, "VM web-01 is not on any host"),
         ((1, "cna-02", 3), UNAVAILABLE, "i-00000001 is not here"),
     ],
 )
@@ -139,7 +139,7 @@ def test_without_the_vrm_the_last_location_is_used() -> None:
             assert await world.append(2) == 1
             code, sentence = await world.failure(vm="web-02")
             assert code is UNAVAILABLE
-            assert sentence == "VM web-02 cannot be located: the VRM does not answer"
+            assert sentence == "VM web-02 can't be located: the VRM is not responding"
 
     in_virtual_time(scenario())
 
@@ -166,7 +166,7 @@ def test_an_answer_of_an_older_epoch_does_not_count() -> None:
             world.hosts["cna-01"].epochs["i-00000001"] = 4  # as from a host that lost its state
             code, sentence = await world.failure(number=2)
             assert code is UNAVAILABLE
-            assert sentence == "cna-01 answered for VM web-01 at an epoch that has ended"
+            assert sentence == "cna-01 responded for VM web-01 with an outdated epoch"
             assert world.facts.outdated_total == 1
             world.hosts["cna-01"].epochs["i-00000001"] = 5
             assert await world.append(3) == 5

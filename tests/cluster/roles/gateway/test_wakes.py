@@ -57,7 +57,7 @@ def test_a_client_gets_the_reason_if_the_vm_stays_hibernated() -> None:
             assert await world.failure() == (grpc.StatusCode.UNAVAILABLE, "no host has room")
             world.vrm.waiting.clear()
             code, why = await world.failure()
-            assert (code, why) == (grpc.StatusCode.UNAVAILABLE, "VM web-01 is on no host")
+            assert (code, why) == (grpc.StatusCode.UNAVAILABLE, "VM web-01 is not on any host")
 
     in_virtual_time(scenario())
 

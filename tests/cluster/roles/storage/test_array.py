@@ -79,7 +79,7 @@ def test_refused_volumes_leave_the_others_of_the_request_alone() -> None:
             refusals = {refusal.vm_number: refusal.reason for refusal in reply.refusals}
             assert refusals.keys() == {1, 2}
             assert refusals[1] == "array san-1 has no datastore 'ds-9'; it has ds-1, ds-2"
-            assert "too little for thick volumes of 11 GiB" in refusals[2]
+            assert "not enough for 11 GiB of thick volumes" in refusals[2]
             assert [use.volumes for use in world.facts.datastores()] == [0, 1]
             await world.restart()
             assert [use.volumes for use in world.facts.datastores()] == [0, 1]
@@ -118,7 +118,7 @@ def test_a_full_datastore_refuses_writes_until_there_is_room() -> None:
             await world.open({1: 1, 2: 1})
             await world.write(1, 1, (0, b"x"), (4096, b"y"))
             assert list((await world.renew({1: 1})).full) == []
-            with fails_with(EXHAUSTED, "datastore ds-1 is full: 2 KiB of 10 KiB are free and 3"):
+            with fails_with(EXHAUSTED, "datastore ds-1 is full: 2 KiB of 10 KiB is free, but 3"):
                 await world.write(2, 1, (0, b"a"), (1536, b"b"), size_bytes=1536)
             assert list(world.facts.offsets(2, 0)) == []
             assert world.facts.data(2, 0, 0) is None
@@ -137,9 +137,9 @@ def test_impossible_writes_are_refused_with_a_reason() -> None:
         async with running() as world:
             await world.create(1, 8192)
             await world.open({1: 1})
-            with fails_with(INVALID, "a block of 4096 bytes at 4097 ends past them"):
+            with fails_with(INVALID, "a block of 4096 bytes at 4097 runs past the end"):
                 await world.write(1, 1, (0, b"x"), (4097, b"y"))
-            with fails_with(INVALID, "the block at 0 has 5 bytes of data and takes only 4"):
+            with fails_with(INVALID, "the block at 0 has 5 bytes of data, but its size is only 4"):
                 await world.write(1, 1, (0, b"12345"), size_bytes=4)
             assert list(world.facts.offsets(1, 0)) == []
             with fails_with(NOT_FOUND, "no volume 0 of VM i-00000002"):
@@ -316,9 +316,9 @@ def test_columns_of_different_lengths_are_refused() -> None:
                 await world.stub.Renew(pb.RenewRequest(host=["cna-01"]))
             with fails_with(INVALID, said):
                 await world.stub.Fence(pb.FenceRequest(vm_number=[1]))
-            with fails_with(INVALID, "epoch: give a number from 1"):
+            with fails_with(INVALID, "epoch: must be from 1"):
                 await world.open({1: 1 << 63})
-            with fails_with(INVALID, "epoch: give a number from 1"):
+            with fails_with(INVALID, "epoch: must be from 1"):
                 await world.open({1: 0})
 
     in_virtual_time(scenario())

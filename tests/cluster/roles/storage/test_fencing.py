@@ -32,11 +32,11 @@ def test_a_lost_host_is_fenced_off_and_its_vm_taken_over() -> None:
             await world.clock.sleep(2.0)
             assert 6.9 < await world.fence(1, 2) <= 7.0
             assert list((await world.renew({1: 1}, "cna-01")).barred) == [1]
-            with fails_with(BARRED, "i-00000001 has epoch 2 here and 1 is barred"):
+            with fails_with(BARRED, "i-00000001 is at epoch 2 here, so epoch 1 is fenced"):
                 await world.write(1, 1, (0, b"late"))
-            with fails_with(BARRED, "1 is barred"):
+            with fails_with(BARRED, "1 is fenced"):
                 await world.read(1, 1)
-            with fails_with(BARRED, "epoch 2 here, not yet 3; open its volumes first"):
+            with fails_with(BARRED, "epoch 2 here, not 3; open its volumes first"):
                 await world.write(1, 3, (0, b"early"))
             await world.clock.sleep(7.0)
             assert await world.fence(1, 2) == 0.0
@@ -55,7 +55,7 @@ def test_a_write_under_way_at_a_fence_is_refused() -> None:
             write = await world.begin_write()
             await world.fence(1, 2)
             assert not write.done()
-            with fails_with(BARRED, "1 is barred"):
+            with fails_with(BARRED, "1 is fenced"):
                 await write
             assert not world.facts.has_block(1, 0, 0)
 

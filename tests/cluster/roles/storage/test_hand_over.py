@@ -45,7 +45,7 @@ def test_the_destination_has_all_volumes_and_the_source_has_none() -> None:
             await given(world)
             reply = await hand_over(world, THERE)
             assert (reply.granted, reply.epoch, reply.lease_s) == (True, THERE, LEASE_S)
-            with fails_with(BARRED, "has epoch 5 here and 4 is barred"):
+            with fails_with(BARRED, "is at epoch 5 here, so epoch 4 is fenced"):
                 await world.write(1, HERE, (4096, b"late"))
             assert list((await world.renew({1: HERE}, "cna-01")).barred) == [1]
             assert await world.read(1, THERE) == {0: b"old"}
@@ -145,7 +145,7 @@ def test_a_write_under_way_when_the_vm_is_handed_over_is_refused() -> None:
             await world.clock.sleep(0.001)
             assert (await hand_over(world, THERE)).granted, "no data is in its way"
             assert not write.done()
-            with fails_with(BARRED, "4 is barred"):
+            with fails_with(BARRED, "4 is fenced"):
                 await write
             assert not world.facts.has_block(1, 0, 0)
 
@@ -167,10 +167,10 @@ def test_a_vm_without_volumes_is_not_handed_over() -> None:
 @pytest.mark.parametrize(
     ("from_epoch", "to_epoch", "said"),
     [
-        (5, 5, "epochs only rise"),
-        (5, 4, "epochs only rise"),
-        (0, 1, "a number from 1 to 2"),
-        (1, 1 << 63, "a number from 1 to 2"),
+        (5, 5, "epochs must increase"),
+        (5, 4, "epochs must increase"),
+        (0, 1, "must be from 1 to 2"),
+        (1, 1 << 63, "must be from 1 to 2"),
     ],
 )
 def test_invalid_epochs_are_refused(from_epoch: int, to_epoch: int, said: str) -> None:

@@ -109,7 +109,9 @@ def test_a_vm_hibernates_and_wakes_over_restarts_of_the_array() -> None:
             assert await hand_over(world, IMAGE, IMAGE + 2)
             assert await taken(world) == 0
             assert rows(world) == [0, 0, 0]
-            with fails_with(REFUSED, "has epoch 7 here, so its memory image of epoch 5 is void"):
+            with fails_with(
+                REFUSED, "is at epoch 7 here, so its memory image for epoch 5 is no longer valid"
+            ):
                 await load(world)
 
     in_virtual_time(scenario())
@@ -160,9 +162,9 @@ def test_only_the_holder_of_the_current_epoch_writes() -> None:
     async def scenario() -> None:
         async with running() as world:
             await given(world)
-            with fails_with(REFUSED, "has epoch 4 here and 3 is barred"):
+            with fails_with(REFUSED, "is at epoch 4 here, so epoch 3 is fenced"):
                 await save(world, (0, b"a"), epoch=3)
-            with fails_with(REFUSED, "not yet 5"):
+            with fails_with(REFUSED, "not 5"):
                 await save(world, (0, b"a"), epoch=5, image=6)
             await save(world, (0, b"a"), total=1)
             assert await hand_over(world, NOW, IMAGE)
@@ -185,7 +187,7 @@ def test_an_incomplete_image_is_not_committed() -> None:
             assert not await hand_over(world, NOW, IMAGE)
             assert world.facts.memory_images(1) == {IMAGE: None}
             assert world.facts.epoch(1) == NOW
-            with fails_with(REFUSED, "its memory image of epoch 5 is not valid yet"):
+            with fails_with(REFUSED, "its memory image for epoch 5 is not valid yet"):
                 await load(world)
             assert await hand_over(world, NOW, BACK)
             assert not await hand_over(world, NOW, IMAGE)
@@ -202,7 +204,7 @@ def test_an_image_that_becomes_void_while_it_is_read_ends_with_an_error() -> Non
             reading = asyncio.ensure_future(load(world))
             await world.clock.sleep(0.001)
             await world.fence(1, BACK)
-            with fails_with(REFUSED, "is void"):
+            with fails_with(REFUSED, "is no longer valid"):
                 await reading
 
     in_virtual_time(scenario())
@@ -213,7 +215,7 @@ def test_an_image_that_does_not_fit_changes_nothing_and_holds_no_vm_up() -> None
         async with running(replace(SAN_1, datastores=(DatastoreSpec("ds-1", 3 * MIB),))) as world:
             await given(world)
             await save(world, (0, b"a"), (1, b"b"))
-            with fails_with(FULL, "datastore ds-1 is full: 1 MiB of 3 MiB are free and 2 MiB are"):
+            with fails_with(FULL, "datastore ds-1 is full: 1 MiB of 3 MiB is free, but 2 MiB is"):
                 await save(world, (1, b"B"), (2, b"c"), (3, b"d"))
             assert await taken(world) == 2 * MIB
             assert list((await world.renew({1: NOW})).full) == []
@@ -227,18 +229,20 @@ def test_an_image_that_does_not_fit_changes_nothing_and_holds_no_vm_up() -> None
 def test_impossible_requests_are_refused_with_a_reason() -> None:
     async def scenario() -> None:
         async with running() as world:
-            with fails_with(NOT_FOUND, "VM i-00000001 has no volumes here; use the array of its"):
+            with fails_with(
+                NOT_FOUND, "VM i-00000001 has no volumes here; use the array that holds its"
+            ):
                 await save(world, (0, b"a"))
             await given(world)
-            with fails_with(INVALID, "image_epoch: 4 is not above 4, the epoch of the VM"):
+            with fails_with(INVALID, "image_epoch: 4 must be higher than the VM's epoch, 4"):
                 await save(world, (0, b"a"), image=NOW)
-            with fails_with(INVALID, "image_epoch: give a number from 1 to"):
+            with fails_with(INVALID, "image_epoch: must be from 1 to"):
                 await save(world, (0, b"a"), image=1 << 63)
             with fails_with(INVALID, "array san-1 has no datastore 'ds-9'; it has ds-1, ds-2"):
                 await save(world, (0, b"a"), datastore="ds-9")
-            with fails_with(INVALID, "part 2 is not one of the 2 parts from 0"):
+            with fails_with(INVALID, "part 2 is out of range for 2 parts numbered from 0"):
                 await save(world, (2, b"a"), total=2)
-            with fails_with(INVALID, "stored_bytes: a part of a memory image cannot be that"):
+            with fails_with(INVALID, "stored_bytes: too large for one part of a memory image"):
                 await save(world, (0, b"a"), size_bytes=1 << 63)
             assert rows(world) == [0, 0, 0]
             await save(world, (0, b"a"), total=1)
@@ -247,14 +251,16 @@ def test_impossible_requests_are_refused_with_a_reason() -> None:
             with fails_with(REFUSED, "the memory image has 1 parts, not 2"):
                 await save(world, (1, b"b"), total=2)
             drop = pb.DropMemoryRequest(vm_number=1, image_epoch=IMAGE)
-            with fails_with(REFUSED, "its memory image of epoch 5 is dropped when a higher epoch"):
+            with fails_with(
+                REFUSED, "its memory image for epoch 5 will be dropped when a higher epoch"
+            ):
                 await world.images.DropMemory(drop)
             await world.fence(1, IMAGE)
             await world.fence(1, BACK)
             await world.images.DropMemory(drop)
             assert await taken(world) == 0
             await hand_over(world, BACK, BACK + 1)
-            with fails_with(NOT_FOUND, "there is no memory image of epoch 7 of VM i-00000001 here"):
+            with fails_with(NOT_FOUND, "there is no memory image of VM i-00000001 at epoch 7 here"):
                 await load(world, image=BACK + 1)
 
     in_virtual_time(scenario())

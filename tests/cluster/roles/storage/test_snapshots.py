@@ -201,9 +201,9 @@ def test_a_snapshot_is_taken_only_at_the_current_epoch_and_not_once_it_was_dropp
             with fails_with(REFUSED, "snapshot 2 of VM i-00000001 was dropped; use a new number"):
                 await take(world, 2)
             await world.fence(1, 2)
-            with fails_with(REFUSED, "has epoch 2 here and 1 is barred"):
+            with fails_with(REFUSED, "is at epoch 2 here, so epoch 1 is fenced"):
                 await take(world, 3)
-            with fails_with(REFUSED, "1 is barred"):
+            with fails_with(REFUSED, "1 is fenced"):
                 await revert(world, 1)
             await take(world, 3, epoch=2)
             (store,) = world.process.stores._opened
@@ -224,14 +224,14 @@ def test_a_vm_returns_to_its_memory_and_volumes_of_one_instant() -> None:
             await save(world, (0, b"ram"), epoch=1, image=0, snapshot=1)
             await world.write(1, 1, (0, b"now"), (BLOCK, b"more"))
             await world.fence(1, 2)
-            with fails_with(REFUSED, "has 1 parts, and others are missing"):
+            with fails_with(REFUSED, "is incomplete: it has only 1 parts"):
                 await revert(world, 1, epoch=2, image=3)
             assert await world.read(1, 2) == {0: b"now", BLOCK: b"more"}
             await save(world, (1, b"ram2"), epoch=2, image=0, snapshot=1, total=2)
             listed = await world.snapshots.ListSnapshots(pb.ListSnapshotsRequest(vm_number=1))
             assert (list(listed.snapshot), list(listed.memory)) == ([1], [True])
             assert list(listed.stored_bytes) == [BLOCK + 2 * (1 << 20)]
-            with fails_with(INVALID, "image_epoch: 2 is not above epoch 2"):
+            with fails_with(INVALID, "image_epoch: 2 must be higher than epoch 2"):
                 await revert(world, 1, epoch=2, image=2)
             taken = (await world.datastore()).allocated_bytes
             for _ in range(2):
@@ -242,7 +242,7 @@ def test_a_vm_returns_to_its_memory_and_volumes_of_one_instant() -> None:
                 storage_pb2.HandOverRequest(vm_number=1, from_epoch=2, to_epoch=3)
             )
             assert handed.granted
-            with fails_with(REFUSED, "2 is barred"):
+            with fails_with(REFUSED, "2 is fenced"):
                 await revert(world, 1, epoch=2, image=3)
             await drop(world, 1)
             assert await load(world, image=3) == [(0, b"ram"), (1, b"ram2")]
@@ -283,9 +283,11 @@ def test_a_hundred_linked_clones_take_no_space_and_begin_with_the_memory_of_the_
             await world.write(50, 2, (0, b"mine"))
             assert (await world.read(50, 2))[0] == b"mine"
             assert (await world.read(1, 1))[0] == b"0"
-            with fails_with(REFUSED, "snapshot 1 of VM i-00000001 is the image of 100 linked"):
+            with fails_with(
+                REFUSED, "snapshot 1 of VM i-00000001 is the base image for 100 linked"
+            ):
                 await drop(world, 1)
-            with fails_with(REFUSED, "has an image that VM i-00000002 reads as a linked clone"):
+            with fails_with(REFUSED, "holds the base image for linked clone i-00000002"):
                 await delete(world, 1)
             await delete(world, *clones)
             assert (await world.datastore()).allocated_bytes == before
@@ -302,7 +304,7 @@ def test_a_clone_that_was_given_up_is_not_made_by_a_late_request() -> None:
             await take(world, 1)
             await world.fence(2, 2)
             await delete(world, 2)
-            with fails_with(REFUSED, "VM i-00000002 was given up at epoch 1; use a new VM"):
+            with fails_with(REFUSED, "VM i-00000002 was abandoned at epoch 1; use a new VM"):
                 await clone(world, 1, 2, 3)
             assert (await world.datastore()).volumes == 1
 
@@ -320,7 +322,7 @@ def test_a_clone_gets_a_new_image_only_at_the_epoch_of_its_start() -> None:
             await clone(world, 1, 2)
             await world.write(2, 1, (BLOCK, b"mine"))
             update = pb.ChangeImageRequest(vm_number=2, epoch=2, source=1, snapshot=2)
-            with fails_with(REFUSED, "has epoch 1 here, not yet 2"):
+            with fails_with(REFUSED, "is still at epoch 1 here, not 2"):
                 await world.snapshots.ChangeImage(update)
             await world.fence(2, 2)
             await world.snapshots.ChangeImage(update)
@@ -342,7 +344,7 @@ def test_full_clones_take_time_and_space_and_do_not_begin_without_room() -> None
             await clone(world, 1, 2, linked=False)
             assert world.clock.now() - begun_s == pytest.approx(4096 * 0.0005, rel=0.1)
             assert (await world.datastore()).allocated_bytes == 2 * GIB
-            with fails_with(FULL, "8 GiB of 10 GiB are free and 9 GiB are needed"):
+            with fails_with(FULL, "8 GiB of 10 GiB is free, but 9 GiB is needed"):
                 await clone(world, 1, *range(3, 12), linked=False)
             assert (await world.datastore()).volumes == 2
             await drop(world, 1)

@@ -98,7 +98,7 @@ def test_a_store_of_a_newer_version_is_refused_and_unchanged(tmp_path: Path) -> 
 def test_a_damaged_store_is_refused_with_a_remedy_and_unchanged(tmp_path: Path) -> None:
     damaged = b"not a database, by any means " * 100
     (tmp_path / "san-1.sqlite").write_bytes(damaged)
-    with pytest.raises(FusionError, match=r"store of array san-1 is damaged \(.*\); restore it"):
+    with pytest.raises(FusionError, match=r"store for array san-1 is damaged \(.*\); restore it"):
         opened(tmp_path)
     assert (tmp_path / "san-1.sqlite").read_bytes() == damaged
 

@@ -98,7 +98,7 @@ def test_only_the_present_attachment_writes(array: Array) -> None:
     array.attach(VolumeId(9), 1, 1, number=5)
     array.volumes.detach(VolumeId(9), 5)
     array.attach(VolumeId(9), 1, 1, number=6)
-    with pytest.raises(Refused, match="has attachment 6 here, and 5 has ended"):
+    with pytest.raises(Refused, match="has attachment 6 here; attachment 5 has ended"):
         array.write(1, 1, 0, b"late", attachment=5)
     array.write(1, 1, 0, b"new", attachment=6)
 
@@ -106,7 +106,7 @@ def test_only_the_present_attachment_writes(array: Array) -> None:
 def test_late_requests_of_ended_attachments_are_refused(array: Array) -> None:
     array.volumes.detach(VolumeId(9), 5)  # it was given up before it arrived
     array.restart()
-    with unchanged(array, Refused, "has had attachment 5, so 5 is void"):
+    with unchanged(array, Refused, "has already reached attachment 5, so 5 is no longer valid"):
         array.attach(VolumeId(9), 1, 1, number=5)
     array.attach(VolumeId(9), 1, 1, number=6)
     array.volumes.detach(VolumeId(9), 5)
@@ -115,7 +115,7 @@ def test_late_requests_of_ended_attachments_are_refused(array: Array) -> None:
 
 def test_a_barred_epoch_attaches_nothing(array: Array) -> None:
     array.controller.fence(np.array([1]), np.array([4]), 0.0)
-    with unchanged(array, Refused, "3 is barred"):
+    with unchanged(array, Refused, "3 is fenced"):
         array.attach(VolumeId(9), 1, 1, number=5, epoch=3)
     array.attach(VolumeId(9), 1, 1, number=5, epoch=4)
 
@@ -137,18 +137,18 @@ def test_the_first_volume_of_a_vm_is_deleted_without_its_vm(array: Array) -> Non
 
 
 def test_wrong_requests_change_nothing(array: Array) -> None:
-    with unchanged(array, NotFound, "there is no volume vol-00000008 here"):
+    with unchanged(array, NotFound, "volume vol-00000008 not found on this array"):
         array.attach(VolumeId(8), 1, 1, number=5)
-    with unchanged(array, Refused, "VM i-00000001 has a volume 0 already"):
+    with unchanged(array, Refused, "VM i-00000001 already has a volume 0"):
         array.attach(VolumeId(9), 1, 0, number=5)
     array.attach(VolumeId(9), 1, 1, number=5)
     with unchanged(array, Refused, "vol-00000009 is attached to VM i-00000001"):
         array.attach(VolumeId(9), 2, 0, number=6)
     with unchanged(array, Refused, "vol-00000009 is attached to VM i-00000001"):
         array.volumes.delete(VolumeId(9))
-    with unchanged(array, Refused, "volumes only grow"):
+    with unchanged(array, Refused, "volumes can only grow"):
         array.volumes.resize(VolumeId(9), SIZE - 1)
-    with unchanged(array, FusionError, "cannot be made"):
+    with unchanged(array, FusionError, "can't create a volume"):
         array.volumes.resize(VolumeId(9), MAX_SIZE_BYTES + 1)
 
 
@@ -167,11 +167,14 @@ def test_late_requests_for_snapshots_and_content_are_refused(array: Array) -> No
     contents.drop(volume, 5)
     array.restart()
     contents = array.volumes.contents
-    with unchanged(array, Refused, "has had number 5, so 5 is void"):
+    with unchanged(array, Refused, "has already reached number 5, so 5 is no longer valid"):
         contents.take(volume, 5)
     for number in (6, 7):
         contents.clear(volume, number)
-    for number, said in ((6, "has had number 7, so content of 6 is void"), (7, "")):
+    for number, said in (
+        (6, "has already reached attachment 7, so content for 6 is no longer valid"),
+        (7, ""),
+    ):
         with unchanged(array, Refused, said) if said else array.store.transaction():
             contents.write(volume, number, [StoredBlock(0, BLOCK, b"new")])
     array.restart()
@@ -187,7 +190,7 @@ def test_a_volume_that_left_comes_back_only_by_a_new_order(array: Array) -> None
     array.volumes.release(volume, 5)
     array.restart()
     assert array.allocated_bytes == 0
-    with unchanged(array, Refused, "or has left since"):
+    with unchanged(array, Refused, "or has since been moved away"):
         array.volumes.contents.receive(volume, 5, disk)
     array.volumes.contents.receive(volume, 6, disk)
     array.restart()

@@ -26,7 +26,7 @@ def test_an_earlier_write_does_not_replace_a_later_one() -> None:
             await write(world, b"first", 7)
             await write(world, b"second", 8)
             await write(world, b"second", 8)
-            with fails_with(BARRED, "write 8 to volume 0 of VM i-00000001 was applied"):
+            with fails_with(BARRED, "write 8 to volume 0 of VM i-00000001 was already applied"):
                 await write(world, b"first", 7)
             assert await world.read(1, 4) == {0: b"second"}
             await write(world, b"without an order", 0)

@@ -47,8 +47,9 @@ def test_vms_start_on_their_initial_hosts_as_far_as_there_is_room() -> None:
             assert [seen[f"web-{n}"].host for n in range(3)] == ["cna-02", "cna-02", "cna-01"]
             (event,) = [each for each in await world.events() if each.kind == "vm.initial-host"]
             assert event.message == (
-                f"VM web-2 ({seen['web-2'].id}) starts on cna-01: cna-02 has 4 GiB of memory left, "
-                "and it needs 6 GiB; configured memory counts (memory_overcommit)"
+                f"VM web-2 ({seen['web-2'].id}) is starting on cna-01: cna-02 has 4 GiB of memory "
+                "left, but the VM needs 6 GiB; this is based on configured memory "
+                "(memory_overcommit)"
             )
 
     in_virtual_time(scenario())
@@ -64,9 +65,9 @@ def test_a_group_that_does_not_fit_runs_as_far_as_it_does_and_says_why() -> None
             (task,) = await world.tasks()
             assert task.status == vrm_pb2.TASK_STATUS_FAILED
             assert task.reason == (
-                "3 of 5 VMs did not start (db-2 and 2 more: no host of cluster production fits: "
-                "2 lack memory (at most 6 GiB free, 10 GiB needed)"
-                "; configured memory counts (memory_overcommit))"
+                "3 of 5 VMs did not start (db-2 and 2 more: no suitable host in cluster "
+                "production: 2 lack memory (at most 6 GiB free, 10 GiB needed); this is based on "
+                "configured memory (memory_overcommit))"
             )
             states = Counter(each.state for each in (await world.vms()).values())
             assert states == {RUNNING: 2, STOPPED: 3}

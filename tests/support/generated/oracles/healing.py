@@ -21,11 +21,11 @@ _OF_CAPACITY = ("-usage", "cluster.reserve", "drs.unbalanced", "vm.scaling", "ho
 #: Alarms that last while their VM does not work.
 _OF_STOPPED_VMS = ("vm.halted", "vm.failover.gave-up", "vm.failover.waits", "vm.guest-fault")
 #: Words of a refusal by a host that lacks the local volumes of a VM.
-_LOCAL = "a local datastore of"
+_LOCAL = "'s local datastore "
 #: Words of a start that has failed at an array.
-_SILENT_ARRAY = "did not open its volumes"
+_SILENT_ARRAY = "failed to open its volumes"
 #: Words of a start that admission control has refused.
-_NO_RESERVE = "would not keep enough failover capacity"
+_NO_RESERVE = "would not have enough failover capacity"
 #: Tasks that create VMs by an order, and may start them.
 _CREATING = ("vm.create", "vm.clone", "template.deploy")
 #: Orders and keys of the file after which a VM need not run.

@@ -72,7 +72,7 @@ class LedgerMemories:
         memory = self._by_volume.get((copy.host, vm, index))
         if memory is None or memory.copy is not copy or memory.boot != boot or memory.ended:
             if not copy.volumes:
-                raise Refused(f"{copy} has no volume, so its guest keeps no ledger; give it one")
+                raise Refused(f"{copy} has no volumes, so its guest has no ledger; attach a volume")
             memory = self._renew(copy, boot, memory, volume or copy.volumes[0], index)
         memory.check_attached()
         return memory, state

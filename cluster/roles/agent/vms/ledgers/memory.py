@@ -46,7 +46,7 @@ class LedgerMemory:
     def check_no_error(self) -> None:
         """Raise ``GuestSilent`` if this memory has ended with an I/O error."""
         if self.io_error:
-            what = f"an I/O error on its volume {self.index}"
+            what = f"an I/O error on volume {self.index}"
             raise GuestSilent(f"{self.copy} had {what}: {self.io_error}")
 
     def check_attached(self) -> None:
@@ -80,4 +80,4 @@ def volume_named(copy: VmCopy, name: str) -> tuple[int, VolumeSpec]:
     for index, volume in indexed(copy.volumes):
         if name in (str(index), volume.name, str(id_of(copy.vm, index, volume))):
             return index, volume
-    raise Refused(f"{copy} has no volume {name}; attach it, or name another one")
+    raise Refused(f"{copy} has no volume {name}; attach it, or specify another one")

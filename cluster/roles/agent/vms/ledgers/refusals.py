@@ -57,7 +57,7 @@ class ArrayRefusals:
             case grpc.StatusCode.FAILED_PRECONDITION:
                 if _shows_stale_copy(memory, sent_epoch):
                     reason = reason_of(failure)
-                    why = f"storage {volume.array} refused to {operation} for it: {reason}"
+                    why = f"storage {volume.array} refused its {operation} request: {reason}"
                     self.copies.discard([copy], why)
                 return False
             case grpc.StatusCode.PERMISSION_DENIED:
@@ -94,7 +94,7 @@ class ArrayRefusals:
             return
         ledgers = self.memories.of_guest(copy.host, copy.vm)
         if not any(ledger.full for ledger in ledgers):
-            why = "there is room on its datastore again"
+            why = "its datastore has free space again"
             self.copies.unfreeze([copy], FreezeCause.SPACE, why)
 
 

@@ -78,7 +78,7 @@ class LedgerRequests:
         except NotFound:
             raise GuestSilent(f"{copy} is no longer on host {copy.host}") from None
         if not self.copies.has(copy) or boot != memory.boot:
-            raise GuestSilent(f"{copy} has been started again since")
+            raise GuestSilent(f"{copy} has since been restarted")
         self._check_state(copy, state)
 
     def _check_state(self, copy: VmCopy, state: VmState) -> None:
@@ -120,4 +120,6 @@ class LedgerRequests:
             if await written:
                 return
         memory.check_no_error()
-        raise GuestSilent(f"{memory.copy} lost its memory before the entry was on its volume")
+        raise GuestSilent(
+            f"{memory.copy} lost its memory before the entry was written to its volume"
+        )

@@ -43,7 +43,7 @@ class LedgerTransfer:
         """
         copy = self.copies.get(host, vm)
         if copy is None or FreezeCause.HAND_OVER not in copy.causes:
-            raise Refused(f"VM {vm_id(vm)} is not handed over; its guest may still write")
+            raise Refused(f"VM {vm_id(vm)} hasn't been handed over; its guest may still be writing")
         ledgers, member = self.pack_ledgers(host, vm), self.pack_member(copy)
         return ledgers + MEMBER_MARK + member if member else ledgers
 
@@ -65,7 +65,7 @@ class LedgerTransfer:
         """
         copy = self.copies.get(host, vm)
         if copy is None:
-            raise NotFound(f"host {host} has no VM {vm_id(vm)}, whose ledger arrived")
+            raise NotFound(f"received a ledger for VM {vm_id(vm)}, which is not on host {host}")
         _, _, member = data.partition(MEMBER_MARK)
         if member:
             self.member_arrived(copy, member)

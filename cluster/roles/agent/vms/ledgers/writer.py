@@ -108,7 +108,7 @@ class LedgerWriter:
         for memory in self.memories.of_guest(host, vm):
             while memory.ledger.pending:
                 if not await self.write(memory):
-                    raise Refused(f"an array did not take unwritten data of VM {vm_id(vm)}")
+                    raise Refused(f"an array didn't accept pending writes from VM {vm_id(vm)}")
 
     async def wait_for_writes(self, host: str, vm: int) -> None:
         """Return once no write of a paused guest is under way; its time limit may have ended."""

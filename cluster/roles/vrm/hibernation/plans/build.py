@@ -59,7 +59,7 @@ def build(
     )
     core.published.gauge(
         "fusion_vrm_vms_due",
-        "VMs that are overdue to hibernate or to wake by their plans",
+        "VMs that are overdue for a scheduled hibernation or wake-up",
         due.counts,
         "action",
     )

@@ -35,7 +35,7 @@ class ClientRequests:
         if not vm.image_epoch or _is_waking(vm):
             return
         if not self._may_wake(vm):
-            raise Refused(f"VM {vm.title} is hibernated, and no request wakes it")
+            raise Refused(f"VM {vm.title} is hibernated and doesn't wake on requests")
         now_s = self._clock.now()
         if vm.state is not VmState.HIBERNATED or now_s < self._asked_s.get(vm.number, 0.0):
             return  # the request is repeated

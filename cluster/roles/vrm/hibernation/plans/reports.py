@@ -69,7 +69,7 @@ class PlanReports:
         cluster, _, turn, cause = key = _key(due)
         what = "awake" if turn.wakes else "hibernated"
         at = f"{date_of(self._starts_at, turn.at_s):%a %H:%M}".lower()
-        why = "idle" if cause is OrderCause.IDLE else f"planned for {at}"
+        why = "idle" if cause is OrderCause.IDLE else f"scheduled for {at}"
         if not group.open:
             del self._groups[key]
             if group.followed or group.warned or group.is_restored:
@@ -79,7 +79,7 @@ class PlanReports:
             group.warned = True
             first = next(iter(group.waiting))
             names = [each.vm.name for each in group.waiting]
-            text = f"{_title(names, due.vm.group)} not {what} yet, {why}"
+            text = f"{_title(names, due.vm.group)} not {what} yet ({why})"
             reason = f"{first.vm.title}: {first.why}"
             self._events.emit(Severity.WARNING, KIND, f"{text}; {reason}", cluster=cluster)
 
@@ -92,4 +92,4 @@ def _title(names: list[str], group: str) -> str:
     """Return the subject of a sentence about the VMs called ``names``, and its verb."""
     if len(names) == 1:
         return f"VM {names[0]} is"
-    return f"{len(names) or 'no'} VMs{f' of {group}' if group else ''} are"
+    return f"{len(names) or 'no'} VMs{f' in {group}' if group else ''} are"

@@ -167,7 +167,7 @@ def test_nothing_is_restarted_before_every_array_has_answered() -> None:
         lost = await place(world, "web-0")
         world.arrays["san-2"].kill()
         await world.off(lost)
-        await until(lambda: _waits(world, "storage san-2 answers"))
+        await until(lambda: _waits(world, "storage san-2 responds"))
         await asyncio.sleep(60.0)
         assert copies(world) == {}
         await world.array_on("san-2")

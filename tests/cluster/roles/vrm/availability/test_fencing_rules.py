@@ -301,12 +301,17 @@ def test_a_vm_that_was_given_up_stays_lost_after_a_restart_of_the_vrm(
 @pytest.mark.parametrize(
     ("fields", "cause", "fenced", "running"),
     [
-        ({}, Cause.DEAD, "storage san-1 accepts no more writes", "after the loss of cna-1 (dead)"),
+        (
+            {},
+            Cause.DEAD,
+            "storage san-1 no longer accepts writes",
+            "after the loss of cna-1 (dead)",
+        ),
         (
             TWO_ARRAYS,
             Cause.GUEST_FAULT,
-            "storage san-1 and san-2 accept no more writes",
-            "of its guest",
+            "storage san-1 and san-2 no longer accept writes",
+            "a guest fault",
         ),
     ],
 )

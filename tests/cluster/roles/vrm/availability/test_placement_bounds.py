@@ -60,7 +60,7 @@ def test_a_vm_whose_host_is_full_says_that_it_may_not_go_elsewhere() -> None:
             await world.launched()
             await world.end(await create(world, name="large", memory_bytes=15 << 30))
             ended = await world.end(await create(world, pinned_to="cna-01"))
-            assert "2 may not run it (it is pinned to cna-01)" in ended.reason
+            assert "2 can't run it (it is pinned to cna-01)" in ended.reason
 
     in_virtual_time(run())
 
@@ -68,8 +68,8 @@ def test_a_vm_whose_host_is_full_says_that_it_may_not_go_elsewhere() -> None:
 @pytest.mark.parametrize(
     ("settings", "reason"),
     [
-        ({"pinned_to": "cna-09"}, "vm.pinned_to: there is no host 'cna-09'"),
-        ({"vnics": (Vnic("wan"),)}, "no host of cluster production is attached to wan"),
+        ({"pinned_to": "cna-09"}, "vm.pinned_to: host 'cna-09' not found"),
+        ({"vnics": (Vnic("wan"),)}, "no host in cluster production is attached to wan"),
         ({"pinned_to": "cna-01", "vnics": (Vnic("dmz"),)}, "cna-01 is not attached to dmz"),
     ],
 )

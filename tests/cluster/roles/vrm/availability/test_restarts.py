@@ -71,7 +71,7 @@ def test_a_vm_that_no_host_has_room_for_waits_until_there_is() -> None:
         waits = [each for each in await world.kinds() if each == "vm.failover.waits"]
         assert len(waits) == 1
         (task,) = [each for each in await world.tasks() if each.kind == "vm.failover"]
-        assert "no host of cluster production fits" in task.reason
+        assert "no suitable host in cluster production" in task.reason
         await world.on(lost)
         (failover,) = await ended(world)
         assert (failover.to_host, failover.outcome) == (lost, "running")
@@ -92,7 +92,7 @@ def test_a_vm_waits_no_longer_than_the_only_host_lacks_its_storage() -> None:
         cut(world, other, Plane.STORAGE, "san-1")
         await until(lambda: told(world, "host.storage-less"))
         await world.off(lost)
-        await until(lambda: told(world, "vm.failover.waits", "kept back"))
+        await until(lambda: told(world, "vm.failover.waits", "held in reserve"))
         await asyncio.sleep(100.0)  # by now it is tried once in a minute
         mend(world, other, Plane.STORAGE, "san-1")
         (failover,) = await ended(world)
@@ -109,7 +109,7 @@ def test_a_host_that_an_array_does_not_answer_is_not_tried_for_one_vm_after_the_
         await world.off(await place(world, "web-0"))
         await until(lambda: told(world, "vm.failover.placed"))
         world.arrays["san-1"].kill()  # while the first of them boots, and the others wait
-        await until(lambda: told(world, "vm.failover.waits", "san-1 did not open its volumes"))
+        await until(lambda: told(world, "vm.failover.waits", "san-1 failed to open its volumes"))
         await asyncio.sleep(1.0)
         await world.array_on()
         failovers = await ended(world, 3)
@@ -166,7 +166,7 @@ def test_a_stop_order_calls_a_restart_off_and_other_orders_wait_for_it() -> None
         assert task.status == SUCCEEDED
         assert await world.state("big-0") == STOPPED
         (failover,) = await world.failovers()
-        assert failover.outcome == "gave up: it is to be stopped"
+        assert failover.outcome == "gave up: it is due to be stopped"
         assert (await world.end(await world.stub.DeleteVm(order("big-0")))).status == SUCCEEDED
 
     in_a_datacenter(stored(vms, hosts=2), scenario)
@@ -239,7 +239,7 @@ def test_vms_that_were_to_stop_are_stopped() -> None:
         await world.off(host)
         assert (await world.end(task)).status == FAILED
         (failover,) = await ended(world)
-        assert failover.outcome == "gave up: it is to be stopped"
+        assert failover.outcome == "gave up: it is due to be stopped"
         assert await world.state("web") == STOPPED
 
     in_a_datacenter(stored([disk_vm("web")]), scenario)

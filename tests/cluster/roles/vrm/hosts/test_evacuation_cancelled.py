@@ -59,8 +59,8 @@ def test_what_waits_and_what_is_under_way_stays_and_the_host_is_in_use(
         ended = await stage.world.end(task)
         assert ended.status == CANCELLED
         assert ended.reason == (
-            "cancelled by the operator: host cna-01 is in use; 2 of its VMs had left by then, 3 "
-            "are on it; gone: vm-0 (to cna-02), vm-1 (to cna-02)"
+            "cancelled by the operator: host cna-01 is in service; 2 of its VMs had already "
+            "moved, 3 still on it; moved: vm-0 (to cna-02), vm-1 (to cna-02)"
         )
         assert await places(stage) == ["cna-02"] * 2 + ["cna-01"] * 3
         assert (await stage.world.hosts())["cna-01"].state == NORMAL
@@ -89,7 +89,7 @@ def test_a_vrm_killed_meanwhile_changes_nothing_of_that(*, killed_first: bool) -
         _, part = await conducted(stage, each_s=1000.0)
         ended = await stage.world.end(task)
         assert (ended.status, await places(stage)) == (CANCELLED, ["cna-01"] * 5)
-        assert "none of its VMs had left, 5 are on it" in ended.reason
+        assert "none of its VMs had moved, 5 still on it" in ended.reason
         assert (await stage.world.hosts())["cna-01"].state == NORMAL
         part.cancel()
 
@@ -102,14 +102,14 @@ def test_what_has_come_to_its_hand_over_moves_and_is_counted() -> None:
         await ordered(stage, 1)
         stage["cna-01"].puppet.failure = grpc.StatusCode.FAILED_PRECONDITION
         await cancel(stage, task)
-        with pytest.raises(grpc.aio.AioRpcError, match="cannot be cancelled now"):
+        with pytest.raises(grpc.aio.AioRpcError, match="can't be cancelled at this stage"):
             await cancel(stage, task)  # once is enough
         await until(lambda: stage["cna-01"].of(agent_pb2.CancelMigrationRequest))
         stage["cna-01"].puppet.failure = None
         await stage.complete(await stage["cna-01"].order())
         ended = await stage.world.end(task)
         assert ended.status == CANCELLED
-        assert "1 of its VMs had left by then" in ended.reason
+        assert "1 of its VMs had already moved" in ended.reason
         assert await places(stage) == ["cna-02"] + ["cna-01"] * 4
 
     staged(scenario, vms=small(5), cluster=packed(per_host=1))
@@ -160,7 +160,7 @@ def test_a_host_that_is_filled_again_keeps_what_has_come_by_then() -> None:
         await cancel(stage, back)
         ended = await stage.world.end(back)
         assert ended.status == CANCELLED
-        assert "1 of the 5 VMs that had left are back" in ended.reason
+        assert "1 of the 5 evacuated VMs are back" in ended.reason
         assert await places(stage) == ["cna-01"] + ["cna-02"] * 4
         assert (await stage.world.hosts())["cna-01"].state == NORMAL
         part.cancel()
@@ -177,8 +177,8 @@ def test_a_host_whose_vms_are_being_shut_down_stays_in_use() -> None:
         ended = await stage.world.end(task)
         assert ended.status == CANCELLED
         assert ended.reason == (
-            "cancelled by the operator: host cna-01 is in use; 2 of its VMs are shutting down "
-            "or off; 0 keep running"
+            "cancelled by the operator: host cna-01 is in service; 2 of its VMs are shutting down "
+            "or off; 0 still running"
         )
         assert (await stage.world.hosts())["cna-01"].state == NORMAL
 

@@ -121,7 +121,7 @@ def test_a_repeated_request_joins_the_first() -> None:
             power(world, "cna-01", vrm_pb2.POWER_ACTION_ON, request_id="r1"),
             grpc.StatusCode.INVALID_ARGUMENT,
         )
-        assert "use a new id for each request" in why
+        assert "use a new ID for each request" in why
 
     with_vms([], scenario)
 
@@ -133,14 +133,14 @@ def test_what_cannot_be_is_refused_at_once_with_a_way_out() -> None:
         cut = vrm_pb2.POWER_ACTION_OFF
         assert "stop them first" in await refused(power(world, lived, cut))
         assert "--shut-down" in await refused(enter(world, lived))
-        assert "it has power" in await refused(on(world, lived))
+        assert "it is already on" in await refused(on(world, lived))
         assert "did you mean cna-01" in await refused(off(world, "cna-1"), NOT_FOUND)
         assert "abandoned" in await refused(enter(world, lived, ABANDON), INVALID)
-        assert "can leave it" in await refused(leave(world, lived))
+        assert "it is not in maintenance" in await refused(leave(world, lived))
         await off(world, other)
-        assert "off already" in await refused(off(world, other))
+        assert "already off" in await refused(off(world, other))
         assert "power it on" in await refused(power(world, other, vrm_pb2.POWER_ACTION_REBOOT))
-        assert "only a normal host" in await refused(enter(world, other))
+        assert "only a host in the normal state" in await refused(enter(world, other))
         kinds = [task.kind for task in await world.tasks() if task.kind.startswith("host.")]
         assert kinds == ["host.power-off"]
 
@@ -154,7 +154,7 @@ def test_vms_of_a_silent_host_cannot_be_shut_down() -> None:
             await world.off("cna-01")
             await world.host_is("cna-01", DISCONNECTED)
             why = await refused(power(world, "cna-01", vrm_pb2.POWER_ACTION_OFF, SHUT_DOWN))
-            assert "its VMs (web) cannot be shut down; cut its power ('fusion host off " in why
+            assert "its VMs (web) can't be shut down; force it off ('fusion host off " in why
 
     in_virtual_time(scenario())
 
@@ -194,7 +194,7 @@ def test_guests_that_do_not_shut_down_in_time_are_stopped_by_force(monkeypatch) 
         task = await off(world, lived, SHUT_DOWN)
         assert task.status == SUCCEEDED
         assert 60 <= now_s(world) - began_s < 70
-        assert task.reason == "stopped by force: web-0 (it was still stopping after 1m)"
+        assert task.reason == "force-stopped: web-0 (it was still stopping after 1m)"
 
     slow = disk_vm("web-0")
     object.__setattr__(slow, "shutdown_s", 600.0)
@@ -321,7 +321,7 @@ def test_power_on_of_a_hung_host_fails_and_its_vms_are_restarted() -> None:
         await world.host_is(lived, DISCONNECTED)
         task = await on(world, lived)
         assert task.status == FAILED
-        assert "never registered; cut its power, or reboot it" in task.reason
+        assert "never registered; power it off or reboot it" in task.reason
         (failover,) = await ended(world)
         assert failover.outcome == "running"
         task = await world.end(await power(world, lived, vrm_pb2.POWER_ACTION_REBOOT, ABANDON))

@@ -154,7 +154,7 @@ def test_an_event_has_the_time_of_its_host_only_if_that_differs() -> None:
             )
             await puppet.report({1: VmState.RUNNING}, notices=[notice])
         told = [each.message for each in await world.events() if each.kind == "host.isolated"]
-        late = f"nobody answers (at {now_s - 60.0:.3f} s of its clock)"
+        late = f"nobody answers (at {now_s - 60.0:.3f} s on the host's clock)"
         assert told == [late, "nobody answers", "nobody answers"]
 
     with_a_puppet(scenario)

@@ -213,7 +213,7 @@ def test_a_snapshot_does_not_change_with_its_records(site: Site) -> None:
 def test_totals_have_every_key_from_the_start(site: Site) -> None:
     assert set(site.migrations.totals) == {"moved", "stayed", "cancelled"}
     assert len(site.failovers.totals) == 2 * len(Cause)
-    site.failovers.give_up(site.fail_over(site.vm("web")), "it is to be stopped")
+    site.failovers.give_up(site.fail_over(site.vm("web")), "it is due to be stopped")
     assert site.failovers.totals["dead", "gave-up"] == 1
     assert sum(site.failovers.totals.values()) == 1
 

@@ -84,7 +84,7 @@ def test_it_follows_a_vm_through_failovers_and_migrations() -> None:
 
 def test_an_unknown_host_is_refused() -> None:
     async def scenario(world: World) -> None:
-        with pytest.raises(grpc.aio.AioRpcError, match="there is no host 'cna-9'"):
+        with pytest.raises(grpc.aio.AioRpcError, match="host 'cna-9' not found"):
             await listed(world, "cna-01", "cna-9")
 
     in_a_datacenter(stored([disk_vm("web-0")]), scenario)

@@ -183,7 +183,7 @@ def test_at_the_hand_over_it_is_too_late_to_cancel() -> None:
             return not seen.cancellable
 
         await until(locked)
-        with pytest.raises(grpc.aio.AioRpcError, match="cannot be cancelled now"):
+        with pytest.raises(grpc.aio.AioRpcError, match="can't be cancelled at this stage"):
             await stage.world.stub.CancelTask(vrm_pb2.CancelTaskRequest(id=task.id))
         await stage.complete(order)
         assert (await stage.world.end(task)).status == SUCCEEDED
@@ -225,12 +225,12 @@ def test_a_repeated_order_finds_its_task() -> None:
 @pytest.mark.parametrize(
     ("to", "settings", "reason"),
     [
-        ("cna-01", {}, "is on cna-01 already"),
-        ("cna-09", {}, "no host 'cna-09'"),
+        ("cna-01", {}, "is already on cna-01"),
+        ("cna-09", {}, "host 'cna-09' not found"),
         ("cna-02", {"downtime_s": 0.0}, "downtime"),
         ("cna-02", {"compression_threads": 0}, "threads"),
-        ("cna-02", {"compression": 17}, "no choice 17; there are: none, lz4, zstd"),
-        ("cna-02", {"per_host": 3}, "setting of clusters"),
+        ("cna-02", {"compression": 17}, "invalid choice 17; choose from: none, lz4, zstd"),
+        ("cna-02", {"per_host": 3}, "set per cluster"),
     ],
 )
 def test_what_cannot_be_is_refused_and_changes_nothing(

@@ -39,7 +39,7 @@ def test_a_source_that_dies_before_the_hand_over_is_failed_over() -> None:
         await dies(stage, "cna-01")
         told = await stage.world.end(task)
         assert told.status == FAILED
-        assert told.reason == "host cna-01 was lost before the hand-over"
+        assert told.reason == "host cna-01 was lost before the handover"
         await ended(stage.world)
         vm = await stage.vm()
         assert (vm.host, vm.state) == ("cna-02", RUNNING)

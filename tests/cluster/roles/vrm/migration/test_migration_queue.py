@@ -38,12 +38,12 @@ def test_only_so_many_leave_a_host_at_once_and_the_others_say_what_they_wait_for
         await until(lambda: len(stage["cna-01"].of(agent_pb2.MigrateVmRequest)) == 2)
 
         async def told() -> bool:
-            return (await reasons(stage))["vm-4"] == "waits for a slot of cna-01 (2 of 2)"
+            return (await reasons(stage))["vm-4"] == "waiting for a slot on cna-01 (2 of 2 in use)"
 
         await until(told)
         plan = await stage.world.stub.PlanMigration(vrm_pb2.MigrateVmOrder(vm="vm-4"))
         (failed,) = [check for check in plan.checks if not check.passed]  # a twin is refused
-        assert failed.reason.startswith("VM vm-4 (i-00000005) waits to be migrated to cna-02")
+        assert failed.reason.startswith("VM vm-4 (i-00000005) is waiting to migrate to cna-02")
         conductor, part = await conducted(stage)
         for task in tasks:
             assert (await stage.world.end(task)).status == SUCCEEDED
@@ -107,7 +107,7 @@ def test_a_cluster_may_have_a_limit_of_its_own() -> None:
 
         async def told() -> bool:
             said = (await reasons(stage))["vm-3"]
-            return said == "waits for a slot of cluster production (1 of 1)"
+            return said == "waiting for a slot in cluster production (1 of 1 in use)"
 
         await until(told)
         for task in tasks:
@@ -151,7 +151,7 @@ def test_one_whose_vm_is_being_configured_waits_for_that(*, queued_first: bool) 
 
         async def told() -> bool:
             said = {task.id: task.reason for task in await stage.world.tasks()}
-            return said[second.id] == f"waits for task {setting.id} (vm.set-cpu)"
+            return said[second.id] == f"waiting for task {setting.id} (vm.set-cpu)"
 
         await until(told)
         puppet.answering.set()
@@ -200,7 +200,7 @@ def test_a_host_is_emptied_for_maintenance_and_filled_again() -> None:
         host = (await stage.world.hosts())["cna-01"]
         assert (host.state, host.vms) == (NORMAL, 6)
         assert (await stage.world.events())[-1].message == (
-            "host cna-01 is in use again; 6 of the 6 VMs that had left are back"
+            "host cna-01 is back in service; 6 of the 6 evacuated VMs are back"
         )
         part.cancel()
 

@@ -155,7 +155,7 @@ def test_dynamic_ports_exist_while_their_vms_are_on(restarts: bool) -> None:
     assert ports() == {}
     with pytest.raises(Refusal, match="web-1 has no port while the VM is off"):
         vrm.ask("SetPort", name="web-1", down=True)
-    with pytest.raises(Refusal, match=r"port group web has the port web-1\.0 and 1 more"):
+    with pytest.raises(Refusal, match="port group web contains port web-1\\.0 and 1 more"):
         vrm.ask("RemovePortGroup", name="web")
     assert len(vrm.start("web-2").ports) == 1
     (address,) = ports().values()
@@ -239,7 +239,7 @@ def test_a_vlan_of_copies_gets_no_sources(method: str, fields: dict[str, Any]) -
 def test_a_subnet_stays_within_the_vlans_of_its_switch() -> None:
     vrm = VrmNetworks(web_datacenter())
     vrm.ask("PutSwitch", switch={"name": "production", "vlans": "1-100"}, replace=True)
-    with pytest.raises(Refusal, match="port group web: switch production has the VLANs 1-100"):
+    with pytest.raises(Refusal, match="port group web: switch production carries VLANs 1-100"):
         vrm.ask(
             "PutSubnet", subnet={"name": "web", "vlan": 101}, replace=True, mask={"paths": ["vlan"]}
         )
@@ -277,4 +277,4 @@ def test_a_packet_does_not_pass_the_router_from_a_wrong_vlan(changes: dict[str, 
     vrm.networks.switch.mistakes.replace({"web-1": PortMistake(vlan=99)})
     found = vrm.ask("TracePacket", **packet)
     assert (found.reached, found.reason) == (False, "other-vlan")
-    assert found.sentence == "web-1.0 sends in VLAN 99, where the router has no address"
+    assert found.sentence == "web-1.0 sends on VLAN 99, where the router has no address"

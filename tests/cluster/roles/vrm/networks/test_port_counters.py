@@ -146,6 +146,6 @@ def test_contradictory_columns_are_refused(vrm: Vrm) -> None:
         registry_pb2.PortRows(vm_number=[1], vnic=[0], counters=bytes(39)),
         registry_pb2.PortRows(uplinks=registry_pb2.UplinkRows(host=["cna-01"], nic=["eth0"])),
     ):
-        with pytest.raises(InvalidInput, match="not of one length"):
+        with pytest.raises(InvalidInput, match="differ in length"):
             vrm.counters.apply(rows)
     assert vrm.rates() == {}

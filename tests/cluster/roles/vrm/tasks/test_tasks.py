@@ -79,10 +79,10 @@ def test_only_a_pending_task_can_be_cancelled(store: VrmStore) -> None:
     task = tasks.open("vm.deploy", "web", "web", waits_for="waits for hosts")
     assert (task.status, task.cancellable) == (TaskStatus.PENDING, True)
     tasks.begin(task)
-    with pytest.raises(Refused, match="under way"):
+    with pytest.raises(Refused, match="in progress"):
         tasks.cancel(task)
     tasks.succeed(task)
-    with pytest.raises(Refused, match="has succeeded already"):
+    with pytest.raises(Refused, match=r"has already finished \(succeeded\)"):
         tasks.cancel(task)
     with pytest.raises(NotFound):
         tasks.find("web")

@@ -82,7 +82,7 @@ def configured(
     return asyncio.run(run())
 
 
-GONE = NotFound("host cna-01 has no VM i-00000001; start it there first")
+GONE = NotFound("VM i-00000001 is not on host cna-01; start it there first")
 SILENT = AgentUnavailable("host cna-01 does not answer requests")
 
 
@@ -184,14 +184,14 @@ def test_what_cannot_change_is_refused_by_name() -> None:
     wrong = [
         (reconfigure("web", []), invalid, "mask: empty"),
         (reconfigure("web", ["cores"]), invalid, "mask: 'cores' is no field"),
-        (reconfigure("web", ["name"], name="db"), invalid, "name: cannot be changed"),
-        (reconfigure("spare", ["vcpus", "cluster"], vcpus=1), invalid, "cluster: cannot"),
-        (reconfigure("web", ["boot_s"], boot_s=4), failed, "boot_s: can be changed only while"),
+        (reconfigure("web", ["name"], name="db"), invalid, "name: can't be changed"),
+        (reconfigure("spare", ["vcpus", "cluster"], vcpus=1), invalid, "cluster: can't"),
+        (reconfigure("web", ["boot_s"], boot_s=4), failed, "boot_s: can only be changed while"),
         (reconfigure("web", ["vcpus"], vcpus=99), invalid, "vm.vcpus: 99 vCPUs is more than"),
         (
             reconfigure("web", ["memory_bytes"], memory_bytes=70 << 20),
             failed,
-            "memory cannot be removed",
+            "memory can't be removed",
         ),
         (reconfigure("web", ["memory_bytes"], memory_bytes=7 << 20), invalid, "did you mean 7GiB"),
         (reconfigure("spare", ["vcpus"], vcpus=0), invalid, "vm.vcpus: 0 is too few"),

@@ -98,7 +98,7 @@ def test_the_longest_has_64_kib() -> None:
             with pytest.raises(grpc.aio.AioRpcError) as refusal:
                 await call
             assert refusal.value.code() is grpc.StatusCode.INVALID_ARGUMENT
-            assert "definition: has 65537 bytes, more than 64 KiB" in refusal.value.details()
+            assert "definition: 65537 bytes is over the limit of 64 KiB" in refusal.value.details()
         assert await definitions(world) == {"web": longest}
 
     in_a_lab(scenario)

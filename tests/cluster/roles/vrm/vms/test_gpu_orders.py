@@ -34,7 +34,7 @@ def test_a_gpu_is_attached_at_the_next_restart_and_to_one_vm() -> None:
 
     async def scenario(world: World, stub: DevicesStub) -> None:
         why = await refusal(stub.AttachGpu(pb.AttachGpuOrder(vm="web", gpu="t4")))
-        assert "has no GPU 't4' for one VM; its hosts have: 1 a40 for one VM each" in why
+        assert "has no dedicated 't4' GPU; its hosts have: 1 a40 for one VM each" in why
         await world.end(await stub.AttachGpu(pb.AttachGpuOrder(vm="web", gpu="a40")))
         web = (await world.vms())["web"]
         assert (web.spec.gpu, web.at_restart.spec.gpu) == ("", "a40")
@@ -66,7 +66,7 @@ def test_a_gpu_is_attached_at_the_next_restart_and_to_one_vm() -> None:
         assert [(found[name].spec.gpu, found[name].spec.gpu_shared) for name in ("web", "db")] == [
             ("", False)
         ] * 2
-        assert "has none" in await refusal(stub.DetachGpu(pb.DetachGpuOrder(vm="web")))
+        assert "doesn't have a GPU" in await refusal(stub.DetachGpu(pb.DetachGpuOrder(vm="web")))
 
     in_virtual_time(run())
 
@@ -87,7 +87,7 @@ def test_a_gpu_waits_while_the_vm_is_on_a_host_without_one() -> None:
             messages = [event.message for event in await world.events()]
             assert any(
                 text.endswith(
-                    "stay pending: gpu: host cna-02 does not have a shared GPU a40; start the "
+                    "remain pending: gpu: host cna-02 does not have a shared a40 GPU; start the "
                     "VM elsewhere"
                 )
                 for text in messages
@@ -106,7 +106,7 @@ def test_no_gpu_is_attached_where_no_host_has_any() -> None:
         async with launched(datacenter([host("cna-01")], vms)) as world:
             await world.launched()
             stub = DevicesStub(world.operator.channel(VRM))
-            with pytest.raises(grpc.aio.AioRpcError, match="no host of cluster production has"):
+            with pytest.raises(grpc.aio.AioRpcError, match="no host in cluster production has"):
                 await stub.AttachGpu(pb.AttachGpuOrder(vm="web", gpu="a40"))
 
     in_virtual_time(run())

@@ -121,7 +121,7 @@ def test_the_reservation_of_all_memory_follows_its_size() -> None:
 def test_what_does_not_fit_the_host_is_refused() -> None:
     async def scenario(world: World) -> None:
         before = (await world.vms())["web"].spec
-        with pytest.raises(grpc.aio.AioRpcError, match="free, and") as caught:
+        with pytest.raises(grpc.aio.AioRpcError, match="free, but") as caught:
             await world.stub.ReconfigureVm(change("web", ["memory_bytes"], memory_bytes=15 * GIB))
         assert caught.value.code() is grpc.StatusCode.FAILED_PRECONDITION
         assert (await world.vms())["web"].spec == before

@@ -20,28 +20,28 @@ from tests.support.worlds.vrm_world import datacenter, host, launched, vm
 CHANGES = {
     "reservation above the size": (
         {"memory_reservation_bytes": 5 * GIB},
-        "memory_reservation: 5 GiB is more than the memory of 4 GiB; write at most 100%",
+        "memory_reservation: 5 GiB is more than the VM's 4 GiB of memory; must be at most 100%",
     ),
     "more vCPUs than any host has": (
         {"vcpus": 64},
-        "vcpus: 64 vCPUs is more than any host of the cluster",
+        "vcpus: 64 vCPUs is more than any host in cluster",
     ),
     "memory in use": (
         {"memory_bytes": GIB},
-        "memory_bytes: VM web .* uses its 4 GiB, and memory cannot be removed from a running "
-        "guest; stop it first",
+        "memory_bytes: VM web .* is running with 4 GiB, and memory can't be removed from a "
+        "running guest; stop it first",
     ),
     "no memory": (
         {"memory_bytes": 0},
-        "memory: a VM needs memory; write for example 4GiB",
+        "memory: a VM needs memory; specify a size such as 4GiB",
     ),
     "memory without its unit": (
         {"memory_bytes": 4},
-        "memory: 4 B is too little for the memory of a guest; did you mean 4GiB",
+        "memory: 4 B is too small for guest memory; did you mean 4GiB",
     ),
     "unknown node": (
         {"numa": common_pb2.VmNuma(nodes=[7])},
-        "numa.nodes: no host of cluster production has a node 7; they have nodes 0 to 1",
+        "numa.nodes: no host in cluster production has node 7; they have nodes 0 to 1",
     ),
     "unknown response": (
         {"on_guest_fault": 9},
@@ -76,7 +76,7 @@ def test_a_vm_with_a_gpu_needs_all_its_memory_on_overcommitted_hosts() -> None:
         async with launched(datacenter(hosts, [])) as world:
             await world.launched()
             order = vrm_pb2.CreateVmRequest(spec=vm_to_message(replace(vm("cad"), gpu="a")))
-            with pytest.raises(grpc.aio.AioRpcError, match="overcommits memory; write memory_res"):
+            with pytest.raises(grpc.aio.AioRpcError, match="overcommits memory; set memory_res"):
                 await world.stub.CreateVm(order)
             assert await world.vms() == {}
 

@@ -114,7 +114,7 @@ def test_what_the_table_refuses_is_refused_at_once_and_opens_no_task() -> None:
     async def scenario(world: World) -> None:
         before = len(await world.tasks())
         why = await refused(world.stub.StartVm(order("web")), grpc.StatusCode.FAILED_PRECONDITION)
-        assert "web (i-00000001) is running, so start is not possible" in why
+        assert "can't start VM web (i-00000001) while it is running" in why
         await refused(world.stub.DeleteVm(order("web")), grpc.StatusCode.FAILED_PRECONDITION)
         await refused(world.stub.ResumeVm(order("web")), grpc.StatusCode.FAILED_PRECONDITION)
         stopping = await world.stub.StopVm(order("web"))
@@ -142,13 +142,11 @@ def test_unknown_names_suggest_the_closest() -> None:
 
 def test_what_cannot_be_created_is_refused_with_its_place() -> None:
     bad = {
-        "there is a VM web (i-00000001) already": vm("web"),
-        "vm.memory: 17 GiB of memory is more than any host of the cluster production": vm(
-            "db", gib=17
-        ),
+        "VM web (i-00000001) already exists": vm("web"),
+        "vm.memory: 17 GiB of memory is more than any host in cluster production": vm("db", gib=17),
         "production has for VMs (at most 4 CPUs)": vm("db", vcpus=5),
-        "is not a name": vm("-db"),
-        "has the form of an identity": vm("i-00000007"),
+        "is not a valid name": vm("-db"),
+        "looks like a VM ID": vm("i-00000007"),
         "cpu.reservation: 500 MHz is more than the limit of 400": vm(
             "db", cpu=CpuQos(1000, 400.0, 500.0)
         ),
@@ -156,20 +154,18 @@ def test_what_cannot_be_created_is_refused_with_its_place() -> None:
             "db", cpu=CpuQos(1000, reservation_mhz=2001.0)
         ),
         "vm.boot": vm("db", boot_s=math.nan),
-        "500 % is not a load": vm("db", workload=Constant(500)),
-        "nan % is not a load": vm("db", workload=Bursts(5, math.nan, 10, 10)),
+        "500 % is not a valid load": vm("db", workload=Constant(500)),
+        "nan % is not a valid load": vm("db", workload=Bursts(5, math.nan, 10, 10)),
         "workload.period": vm("db", workload=Sine(50, 10, 0)),
         "workload.mean_gap": vm("db", workload=Bursts(5, 10, -1, 10)),
-        "workload.levels[1].at: 5s does not come after 5s": vm(
-            "db", workload=Step(((5, 1), (5, 2)))
-        ),
-        "workload.levels: there are none; give at least one": vm("db", workload=Step(())),
+        "workload.levels[1].at: 5s is not later than 5s": vm("db", workload=Step(((5, 1), (5, 2)))),
+        "workload.levels: the list is empty; add at least one level": vm("db", workload=Step(())),
         "the trace is empty": vm("db", workload=Trace(b"", 300)),
-        "100.5 % is not a load": vm("db", workload=Trace.of([7, 100.5], 300)),
+        "100.5 % is not a valid load": vm("db", workload=Trace.of([7, 100.5], 300)),
         "did you mean 4096MiB?": replace(vm("db"), memory_bytes=4096),
         "did you mean 2.4GHz?": replace(vm("db"), vcpu_mhz=2.4),
         "did you mean 3GHz?": vm("db", cpu=CpuQos(1000, limit_mhz=3)),
-        "101 % is not a load": vm("db", workload=Trace(bytes([7, 101]), 300)),
+        "101 % is not a valid load": vm("db", workload=Trace(bytes([7, 101]), 300)),
         "no host": vm("db", cluster="empty"),
     }
 
@@ -201,7 +197,7 @@ def test_a_repeated_request_finds_the_task_that_it_started() -> None:
             world.stub.CreateVm(create(vm("db-2"), request_id="r1")),
         ):
             sentence = await refused(other, grpc.StatusCode.INVALID_ARGUMENT)
-            assert "use a new id for each request" in sentence
+            assert "use a new ID for each request" in sentence
 
     in_a_lab(scenario)
 
@@ -325,7 +321,7 @@ def test_cpu_settings_that_cannot_be_are_refused() -> None:
             await world.end(await world.stub.CreateVm(create(spec, start=True)))
         more = vrm_pb2.SetVmCpuOrder(vm="web", reservation_mhz=2_000.0)
         why = await refused(world.stub.SetVmCpu(more), grpc.StatusCode.FAILED_PRECONDITION)
-        assert "can reserve 1000 MHz more" in why
+        assert "can reserve another 1000 MHz" in why
 
     in_a_lab(scenario)
 
@@ -336,7 +332,7 @@ def test_a_deployment_can_be_cancelled_until_the_hosts_are_up() -> None:
         async with launched(facts, frozen=["cna-01"]) as world:
             (task,) = await world.tasks()
             assert task.cancellable
-            assert "waits" in task.reason
+            assert "waiting" in task.reason
             await world.stub.CancelTask(vrm_pb2.CancelTaskRequest(id=task.id))
             assert (await world.end(task)).status == CANCELLED
             again = world.stub.CancelTask(vrm_pb2.CancelTaskRequest(id=task.id))

@@ -77,16 +77,16 @@ OTHER = PlannedVm(replace(vm("web-2"), pinned_to="cna-01"), "other", start=True)
         (
             lab(stopped("web", memory_bytes=8 << 30)),
             "cna-03",
-            "cna-03 has 4 GiB of memory left, and it needs 8 GiB",
+            "cna-03 has 4 GiB of memory left, but the VM needs 8 GiB",
         ),
         (lab(stopped("web", pinned_to="cna-01")), "cna-02", "it is pinned to cna-01"),
         (lab(stopped("web")), "test-01", "test-01 is not in cluster production"),
         (
             lab(stopped("web"), OTHER, rules=(APART,)),
             "cna-01",
-            "cna-01 may not run it (rule apart",
+            "cna-01 isn't allowed to run it (rule apart",
         ),
-        (lab(stopped("web"), admission=SPARE), "cna-02", "cna-02 is kept free for failovers"),
+        (lab(stopped("web"), admission=SPARE), "cna-02", "cna-02 is reserved for failovers"),
     ],
 )
 def test_it_is_refused_with_the_reason(facts: Datacenter, name: str, why: str) -> None:
@@ -129,7 +129,7 @@ def test_other_orders_and_unknown_hosts_are_refused() -> None:
             with pytest.raises(grpc.aio.AioRpcError) as refusal:
                 await call(order("web", "cna-01"))
             assert refusal.value.code() is grpc.StatusCode.INVALID_ARGUMENT
-            assert "host: only an order to start" in refusal.value.details()
+            assert "host: only valid when starting" in refusal.value.details()
         with pytest.raises(grpc.aio.AioRpcError, match="did you mean cna-01"):
             await stub.StartVm(order("web", "cna-1"))
 

@@ -100,8 +100,8 @@ def test_of_a_group_those_fail_that_get_no_volume() -> None:
 @pytest.mark.parametrize(
     ("volume", "sentence"),
     [
-        (VolumeSpec("ds-9", "", GIB), "vm.volumes[0].datastore: there is no datastore 'ds-9'"),
-        (VolumeSpec("ds-2", "", 0), "vm.volumes[0].size: a volume has at least a byte"),
+        (VolumeSpec("ds-9", "", GIB), "vm.volumes[0].datastore: 'ds-9' not found"),
+        (VolumeSpec("ds-2", "", 0), "vm.volumes[0].size: a volume must be at least 1 byte"),
         (VolumeSpec("ds-2", "", 5 * GIB, thin=False), "does not fit on ds-2, which has 4 GiB"),
     ],
 )
@@ -173,7 +173,7 @@ def test_datastores_are_listed_by_name() -> None:
         (datastore,) = answer.datastores
         assert (datastore.name, datastore.array, datastore.reachable) == ("ds-2", "san-2", True)
         assert datastore.provisioned_bytes == GIB
-        with pytest.raises(grpc.aio.AioRpcError, match="there is no datastore 'ds-9'"):
+        with pytest.raises(grpc.aio.AioRpcError, match="'ds-9' not found"):
             await world.stub.ListDatastores(vrm_pb2.ListDatastoresQuery(names=["ds-9"]))
 
     in_a_datacenter(stored([disk_vm("web", SAN_2)], arrays=[SAN_1, SAN_2]), scenario)
