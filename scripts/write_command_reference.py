@@ -38,8 +38,8 @@ def _below(command: Any) -> dict[str, Any]:
 
 def _overview(top: Any) -> Iterator[str]:
     yield "# All commands\n"
-    yield "Each command has a page with its arguments and options, as `--help` shows them."
-    yield "[Using the command line](../commands.md) has what all commands share.\n"
+    yield "Each command has a page listing its arguments and options, as shown by `--help`."
+    yield "[Using the command line](../commands.md) covers what all commands have in common.\n"
     groups: dict[str, list[str]] = {}
     for name, command in _below(top).items():
         panel = command.rich_help_panel

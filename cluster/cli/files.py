@@ -35,7 +35,8 @@ def validate(
         list[str],
         typer.Argument(
             metavar="FILE...",
-            help="Datacenter files and experiments, folders with them, or names of packaged ones.",
+            help="Datacenter files and experiments, folders containing them, or names of packaged "
+            "ones.",
         ),
     ],
     *,
@@ -44,10 +45,11 @@ def validate(
     junit: Junit = None,
     json: Json = False,
 ) -> int:
-    """Check datacenter files and experiments, and list all mistakes with their lines.
+    """Check datacenter files and experiments, and list all errors with line numbers.
 
-    Nothing is launched. Notes name assumed values, and VMs that would be lost with one rack.
-    Several files end with a summary, and with exit code 2 if any of them has a mistake.
+    Nothing is launched. Notes point out assumed values, and VMs that a single rack failure would
+    take out. With several files, the command prints a summary, and exits 2 if any file has an
+    error.
     """
     from cluster.cli.gate.batch import Batch
     from cluster.cli.gate.selection import Selection, is_single
@@ -61,7 +63,7 @@ def validate(
     if is_single(sources, packaged):
         if speed is not None and is_experiment(sources[0]):
             raise InvalidInput(
-                "--speed: only for datacenter files; give it to 'fusion chaos run' instead"
+                "--speed: only applies to datacenter files; pass it to 'fusion chaos run' instead"
             )
         return _validate(sources[0], speed, datasets).deliver(json=json, junit=junit)
     batch = Batch(
@@ -98,7 +100,7 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
         check_heartbeat_speed(found.speed, found.heartbeat_interval_s)
         check_pair_speed(found)
     except InvalidInput as error:  # on one machine, such a speed is only not reached
-        notes.append(f"a launch on several machines will be refused: {error}")
+        notes.append(f"launching on several machines will fail: {error}")
     notes += port_group_warnings(found)
     of_design = [] if file is None else file.design_warnings(found)
     serious = {*boot_warnings(found), *port_group_warnings(found), *of_design}
@@ -167,7 +169,7 @@ def _validate_experiment(source: str, datasets: Path | None) -> Result:
     for warning in of_nics:
         output.warning(warning)
     if loaded.datacenter.programs is not None:
-        notes.append("its programs, probes and checks were not tried; they need --run-programs")
+        notes.append("programs, probes and checks were not tested; they require --run-programs")
     for note in notes:
         output.message("note", note, colour="36")
     conditions = len(found.hypotheses) + len(found.expectations)
@@ -213,7 +215,7 @@ def traces(
     *,
     count: Annotated[
         int,
-        typer.Option(min=1, max=100_000, metavar="N", help="Number of traces, one for each VM."),
+        typer.Option(min=1, max=100_000, metavar="N", help="Number of traces, one per VM."),
     ],
     samples: Annotated[
         int,
@@ -221,7 +223,7 @@ def traces(
             min=1,
             max=1_000_000,
             metavar="N",
-            help="Samples in each trace; 288 samples are one day.",
+            help="Samples per trace; 288 samples make one day.",
         ),
     ] = 288,
     seed: Annotated[
@@ -231,25 +233,26 @@ def traces(
 ) -> None:
     """Generate synthetic CPU load traces in the PlanetLab format.
 
-    Each VM gets one file, with one whole percentage on each line.
+    Each VM gets its own file, with one integer percentage per line.
     """
     from fusion.base.seeds import generator
     from fusion.vms.guest.trace import format_trace, synthetic_traces
 
     if count * samples > MAX_SAMPLES:
         raise InvalidInput(
-            f"--count times --samples: {count * samples:,} is too many; at most {MAX_SAMPLES:,}"
+            f"--count times --samples: {count * samples:,} is too many; the limit is "
+            f"{MAX_SAMPLES:,}"
         )
     check_output_path(folder)
     if folder.exists() and not folder.is_dir():
-        raise InvalidInput(f"{folder}: not a folder; name an empty or a new one")
+        raise InvalidInput(f"{folder}: not a folder; specify a new or empty folder")
     if folder.is_dir() and any(folder.iterdir()):
-        raise Refused(f"{folder}: not empty; name another folder, since files are not overwritten")
+        raise Refused(f"{folder}: not empty; specify a new or empty folder")
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
         raise InvalidInput(
-            f"{folder}: cannot be created: {error.strerror}; name another folder"
+            f"{folder}: cannot be created: {error.strerror}; choose another folder"
         ) from error
     digits = max(4, len(str(count)))
     made = enumerate(synthetic_traces(count, samples, generator(seed, "traces")), start=1)
@@ -259,4 +262,4 @@ def traces(
     if json:
         output.document({"folder": str(folder), "traces": count, "samples": samples, "seed": seed})
     else:
-        print(f"{folder}: {format_count(count, 'trace')} of {format_count(samples, 'sample')}")
+        print(f"{folder}: {format_count(count, 'trace')}, {format_count(samples, 'sample')} each")

@@ -13,96 +13,96 @@ Groups = Mapping[str, Mapping[str, str]]
 
 COMMAND_GROUPS: Groups = {
     "fusion": {
-        "Commands to run a datacenter": "status console observe events time state down",
-        "Commands to experiment and plan": "sim study replay",
-        "Commands to operate hosts and VMs": "vm host cluster template drs migration task alarm",
-        "Commands for storage and network": "volume datastore array net",
-        "Commands for availability": "service failover client ft guest-cluster vrm site",
-        "Commands for real programs": "exec probe",
-        "Commands for files and help": "docs example validate schema traces collect audit",
+        "Running a datacenter": "status console observe events time state down",
+        "Simulation and planning": "sim study replay",
+        "Hosts and VMs": "vm host cluster template drs migration task alarm",
+        "Storage and networking": "volume datastore array net",
+        "Availability": "service failover client ft guest-cluster vrm site",
+        "Real programs": "exec probe",
+        "Files and help": "docs example validate schema traces collect audit",
         # Last, since the top of so long a help scrolls off the screen.
-        "Commands to begin with": "demo up chaos import",
+        "Getting started": "demo up chaos import",
     },
     "fusion vm": {
-        "Commands to inspect": "list show",
-        "Commands for power": "start stop reboot pause resume hibernate wake",
-        "Commands to create and delete": "create clone snapshot export import delete",
-        "Commands to move and change": "migrate set attach detach protect unprotect",
-        "Commands for real programs": "exec logs",
+        "Inspection": "list show",
+        "Power": "start stop reboot pause resume hibernate wake",
+        "Lifecycle": "create clone snapshot export import delete",
+        "Migration and configuration": "migrate set attach detach protect unprotect",
+        "Real programs": "exec logs",
     },
     "fusion host": {
-        "Commands to inspect": "list show cpu memory numa gpus black-box",
-        "Commands to operate": "maintenance on off reboot crash add remove",
+        "Inspection": "list show cpu memory numa gpus black-box",
+        "Operations": "maintenance on off reboot crash add remove",
     },
     "fusion volume": {
-        "Commands to inspect": "list audit",
-        "Commands to operate": "create attach detach resize migrate copy snapshot delete",
-        "Commands for I/O and sharing": "limit load reservation",
+        "Inspection": "list audit",
+        "Operations": "create attach detach resize migrate copy snapshot delete",
+        "I/O and sharing": "limit load reservation",
     },
     "fusion net": {
-        "Commands to inspect": "list top traffic trace capture",
-        "Commands to configure": "port port-group security-group subnet switch firewall mirror",
+        "Inspection": "list top traffic trace capture",
+        "Configuration": "port port-group security-group subnet switch firewall mirror",
     },
     "fusion site": {
-        "Commands to replicate": "status pair protect unprotect unpair",
-        "Commands to recover": "test fail-over fail-back discard",
+        "Replication": "status pair protect unprotect unpair",
+        "Recovery": "test fail-over fail-back discard",
     },
     "fusion chaos": {
-        "Commands for experiments": "run list survey compare random",
-        "Commands for faults in a running datacenter": "inject status heal",
+        "Experiments": "run list survey compare random",
+        "Faults in a running datacenter": "inject status heal",
     },
 }
 
 _VM_OPTIONS = {
-    "Options for CPU": "--cpu-shares --cpu-limit --cpu-reservation --cpu-scheduling --auto-scale",
-    "Options for memory and NUMA": "--memory-reservation --numa --pin-cpus --cpus --virtual-nodes",
-    "Options for the guest": "--guest --boot --shutdown --on-guest-fault --disk --disk-device",
-    "Options for hibernation": "--hibernate-at --wake-at --idle --idle-load --wake-on-request",
+    "CPU options": "--cpu-shares --cpu-limit --cpu-reservation --cpu-scheduling --auto-scale",
+    "Memory and NUMA options": "--memory-reservation --numa --pin-cpus --cpus --virtual-nodes",
+    "Guest options": "--guest --boot --shutdown --on-guest-fault --disk --disk-device",
+    "Hibernation options": "--hibernate-at --wake-at --idle --idle-load --wake-on-request",
 }
 _PORT_GROUP_OPTIONS = {
-    "Options for traffic shaping": "--sent --sent-peak --sent-burst --received --received-peak "
+    "Traffic shaping options": "--sent --sent-peak --sent-burst --received --received-peak "
     "--received-burst --priority --weight",
-    "Options for security": "--dhcp-isolation --ip-mac-binding --arp-suppression --ip-suppression",
+    "Security options": "--dhcp-isolation --ip-mac-binding --arp-suppression --ip-suppression",
 }
-_MANY_RUNS = {"Options for many runs": "--seeds --jobs --ray-address"}
+_MANY_RUNS = {"Multi-run options": "--seeds --jobs --ray-address"}
 
 OPTION_GROUPS: Groups = {
     "fusion up": {
-        "Options to resume": "--resume --state --second-site",
-        "Options for dashboards and APIs": "--observe --rules --api --console-address "
+        "Resume options": "--resume --state --second-site",
+        "Dashboard and API options": "--observe --rules --api --console-address "
         "--libvirt --libvirt-tcp",
-        "Options for real programs": "--run-programs --publish",
-        "Options for advanced setups": "--policy --datasets --ray-address --netns",
+        "Real program options": "--run-programs --publish",
+        "Advanced options": "--policy --datasets --ray-address --netns",
     },
     "fusion sim": {
-        "Options for faults and operations": "--faults --orders --orders-for",
+        "Fault and operation options": "--faults --orders --orders-for",
         **_MANY_RUNS,
-        "Options that override the file": "--drs --power-management --policy --datasets",
+        "Datacenter file overrides": "--drs --power-management --policy --datasets",
     },
     "fusion study": {
-        "Options for capacity planning": "--question --lose --must-fit --tolerated-hosts --limit "
+        "Capacity planning options": "--question --lose --must-fit --tolerated-hosts --limit "
         "--grow --buy",
-        "Options to compare policies": "--policy --vary --repeats --rules",
-        "Options for energy": "--power-management --pue --tariff",
-        "Options to move to another platform": "--into --map --waves",
+        "Policy comparison options": "--policy --vary --repeats --rules",
+        "Energy options": "--power-management --pue --tariff",
+        "Platform migration options": "--into --map --waves",
     },
     "fusion chaos run": {
         **_MANY_RUNS,
-        "Options for live runs": "--world --speed --observe --rules --datacenter",
+        "Live run options": "--world --speed --observe --rules --datacenter",
     },
     "fusion chaos inject": {
-        "Options for network faults": "--peer --plane --direction --latency --jitter --loss "
+        "Network fault options": "--peer --plane --direction --latency --jitter --loss "
         "--duplication --bandwidth --down --up --delay --vlan",
-        "Options for other faults": "--percent --rate --offset",
+        "Other fault options": "--percent --rate --offset",
     },
     "fusion host add": {
-        "Options for hardware": "--sockets --cores --mhz --memory --threads-per-core --numa-nodes "
+        "Hardware options": "--sockets --cores --mhz --memory --threads-per-core --numa-nodes "
         "--cpu-generation --boot",
     },
     "fusion vm create": _VM_OPTIONS,
     "fusion vm set": _VM_OPTIONS,
     "fusion vm migrate": {
-        "Options for tuning": "--compression --threads --downtime --rounds --no-convergence"
+        "Tuning options": "--compression --threads --downtime --rounds --no-convergence"
     },
     "fusion net port-group add": _PORT_GROUP_OPTIONS,
     "fusion net port-group set": _PORT_GROUP_OPTIONS,

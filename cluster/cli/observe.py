@@ -48,9 +48,9 @@ class _ShowsByDefault(TyperGroup):
 
 observe = typer.Typer(
     cls=_ShowsByDefault,
-    help="Show Grafana dashboards and Prometheus alerts.\n\n'fusion observe [NAME|DIR]' "
-    "starts Prometheus and Grafana for a datacenter that is running or has ended, or "
-    "for the folder of a simulated run or an experiment.",
+    help="Show Grafana dashboards and Prometheus alerts.\n\n'fusion observe [NAME|DIR]' starts "
+    "Prometheus and Grafana for a running or stopped datacenter, or for the folder of a simulated "
+    "run or experiment.",
 )
 
 
@@ -60,8 +60,8 @@ def show(
         str | None,
         typer.Argument(
             metavar="[NAME|DIR]",
-            help="Datacenter that is running or has ended, or a folder written by 'fusion sim "
-            "--out' or 'fusion chaos run --report'; ./DIR always means a folder.",
+            help="Running or stopped datacenter, or a folder written by 'fusion sim --out' or "
+            "'fusion chaos run --report'; ./DIR always means a folder.",
         ),
     ] = None,
     *,
@@ -70,19 +70,19 @@ def show(
         bool,
         typer.Option(
             "--exit",
-            help="For a simulated run: print when each alert first fired, and exit. Needs no "
-            "Grafana.",
+            help="For a simulated run: print when each alert first fired, then exit. Doesn't "
+            "require Grafana.",
         ),
     ] = False,
     json: Json = False,
 ) -> int:
-    """Run Prometheus and Grafana on localhost until Ctrl-C; 'show' can be left out.
+    """Run Prometheus and Grafana on localhost until Ctrl-C; the word 'show' is optional.
 
-    A simulated run is replayed once, to collect its metrics. If both programs are already running,
-    only their address is printed.
+    A simulated run is replayed once to collect its metrics. If both programs are already running,
+    the command just prints their address.
 
-    Exit codes with --exit, whichever alerts fire: 0 the replay is complete, 1 it failed or differs
-    from the recorded run, 3 scrapes or rule results are missing.
+    Exit codes with --exit, regardless of which alerts fire: 0 the replay completed, 1 it failed or
+    differs from the recorded run, 3 scrapes or rule results are missing.
     """
     from cluster.telemetry.observe.own_rules import read_rule_files
     from cluster.tools.observe.finding import find_subject
@@ -91,8 +91,8 @@ def show(
     subject = find_subject(what)
     if exits and not isinstance(subject, Path):
         raise InvalidInput(
-            f"--exit: only for the folder of a simulated run; to get one for {subject.datacenter}, "
-            f"run 'fusion replay {subject.datacenter} --out DIR'"
+            "--exit: only works with a simulated run's folder; to create one for "
+            f"{subject.datacenter}, run 'fusion replay {subject.datacenter} --out DIR'"
         )
     programs.require(programs.PROMETHEUS)
     rule_files = read_rule_files(rules or ())
@@ -108,7 +108,7 @@ def show(
             output.note("interrupted before there was anything to show")
             raise
     if terminal.started:
-        output.note(f"ended {terminal.started}")
+        output.note(f"stopped {terminal.started}")
     return terminal.replay_code if exits else ExitCode.DONE
 
 
@@ -143,7 +143,7 @@ async def observing(run: RunState, rule_files: Sequence[RuleFile] = ()) -> Async
         ended.set()
         await asyncio.wait({session})
     if terminal.has_shown:
-        output.note(f"'fusion observe {run.datacenter}' shows its dashboards again")
+        output.note(f"run 'fusion observe {run.datacenter}' to see its dashboards again")
 
 
 class _Terminal:
@@ -180,7 +180,7 @@ class _Terminal:
             print(url, flush=True)
         self.started = _titles(shown.started)
         if self.started:
-            output.note(f"Ctrl-C ends {self.started}")
+            output.note(f"press Ctrl-C to stop {self.started}")
         elif names := _titles(shown.urls):
             output.note(f"already started by 'fusion up' or another 'fusion observe': {names}")
 
@@ -219,8 +219,8 @@ def _address(shown: Shown) -> str:
     """Return the address of the first page, with a warning if that is no dashboard."""
     if programs.GRAFANA not in shown.urls:
         problem = programs.why_missing(programs.GRAFANA) or shown.grafana_problem
-        warn_of_observer(problem or "grafana does not run")
-        output.note("there are no dashboards, so the address leads to the alerts in Prometheus")
+        warn_of_observer(problem or "grafana is not running")
+        output.note("dashboards are unavailable, so this address opens the Prometheus alerts page")
     return first_page(shown.urls, shown.datacenter, shown.times, int(time.time() * 1000))
 
 
@@ -238,22 +238,24 @@ def write(
     datasets: Datasets = None,
     scrape_interval: Annotated[
         str,
-        typer.Option(metavar="TIME", help="Scrape interval of your Prometheus, such as 15s."),
+        typer.Option(
+            metavar="TIME", help="Scrape interval of your Prometheus server, such as 15s."
+        ),
     ] = "1m",
     json: Json = False,
 ) -> None:
     """Write alert rules, recording rules and dashboards for your own Prometheus and Grafana.
 
-    The delays of alerts depend on the heartbeat interval and the speed in the datacenter file.
-    Rates cover at least four scrapes. 'fusion up' writes the same files to the folder of its run,
-    together with a Prometheus configuration for that run.
+    Alert delays depend on the heartbeat interval and speed in the datacenter file. Rates cover at
+    least four scrapes. 'fusion up' writes the same files to its run folder, along with a Prometheus
+    configuration for that run.
     """
     from cluster.files.datacenter import load
     from cluster.telemetry.observe import folder as observe_folder
 
     scrape_s = duration(scrape_interval, "--scrape-interval")
     if scrape_s < 0.001:
-        raise InvalidInput("--scrape-interval: Prometheus needs at least 1ms")
+        raise InvalidInput("--scrape-interval: must be at least 1ms")
     datacenter = load(source, speed=speed, datasets=datasets)
     check_folder(folder, "DIR")
     files = observe_folder.write(folder, datacenter, scrape_s=scrape_s)

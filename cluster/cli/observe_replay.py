@@ -19,13 +19,13 @@ from fusion.units import format_duration
 def report(recorded: RecordedRun, replay: Replay) -> None:
     """Print what a replay covers, and what it lacks."""
     output.note(
-        f"{format_duration(replay.simulated_s)} of {recorded.request.datacenter.name}, with a "
-        f"scrape every {format_duration(replay.interval_s)}"
+        f"{format_duration(replay.simulated_s)} of {recorded.request.datacenter.name}, scraped "
+        f"every {format_duration(replay.interval_s)}"
     )
     if recorded.has_shortcuts:
         output.note(
-            "note: the run has left out quiet time or requests, which the counters of disks, ports "
-            "and heartbeats lack"
+            "note: the run skipped quiet time or requests, so these are missing from the disk, "
+            "port and heartbeat counters"
         )
     if left_out := recorded.left_out_clusters:
         output.note(f"note: the experiment left out the unaffected clusters {some_of(left_out)}")
@@ -40,17 +40,17 @@ def report(recorded: RecordedRun, replay: Replay) -> None:
             f"{format_duration(replay.scrapes * replay.interval_s)} of the run"
         )
     for rule, reason in replay.failed_rules.items():
-        output.warning(f"the rule {rule} has gaps: {reason}")
+        output.warning(f"rule {rule} has gaps: {reason}")
     for reason in replay.failed_collectors:
-        output.warning(f"metrics are missing, since a collector has failed: {reason}")
+        output.warning(f"some metrics are missing because a collector failed: {reason}")
 
 
 def alert_lines(recorded: RecordedRun, replay: Replay) -> list[str]:
     """Return the text that says when each alert first fired."""
-    heading = "alerts first fired at:" if replay.first_fired else "no alert fired"
+    heading = "alerts first fired at:" if replay.first_fired else "no alerts fired"
     lines = [heading, *map(_alert_line, replay.first_fired)]
     if recorded.experiment and replay.first_fired:
-        lines.append(f"the experiment began at {format_duration(recorded.experiment_from_s)}")
+        lines.append(f"the experiment started at {format_duration(recorded.experiment_from_s)}")
     if replay.never_fired:
         lines.append(f"your alerts that never fired: {', '.join(replay.never_fired)}")
     return lines

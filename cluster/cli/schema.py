@@ -15,10 +15,10 @@ FileKind = Literal["datacenter", "experiment"]
 def schema(
     kind: Annotated[
         FileKind,
-        typer.Argument(metavar="[KIND]", help="Kind of file: datacenter or experiment."),
+        typer.Argument(metavar="[KIND]", help="File type: datacenter or experiment."),
     ] = "datacenter",
 ) -> None:
-    """Print the JSON Schema with which editors complete and check YAML files.
+    """Print the JSON Schema for YAML completion and validation in editors.
 
     Example: fusion schema > datacenter.schema.json
     """

@@ -27,8 +27,7 @@ def collect(
         typer.Option(
             "--run",
             metavar="RUN",
-            help="Name or folder of a run, or 'previous'; default: the current run, or else the "
-            "last one.",
+            help="Name or folder of a run, or 'previous'; default: the current or most recent run.",
         ),
     ] = None,
     last: Annotated[
@@ -57,14 +56,14 @@ def collect(
 ) -> None:
     """Collect a support bundle: logs, black boxes, state and a summary.
 
-    The bundle is written as a folder and as an archive, without secrets. This also works while the
-    VRM is down, and after 'fusion down'.
+    The bundle is written both as a folder and as an archive, with secrets left out. This also works
+    while the VRM is down, and after 'fusion down'.
     """
     from cluster.tools.support.collection.collect import collect as write_collection
 
     last_s = None if last is None else duration(last, "--last")
     if last_s is not None and last_s <= 0:
-        raise InvalidInput(f"--last: {last} is too short; write for example 30m")
+        raise InvalidInput(f"--last: {last} is too short; try 30m, for example")
     parts = _parts(only or ())
     found = runs.find_run(datacenter, run)
     target = _new_folder(found.datacenter) if out is None else out.resolve()
@@ -87,7 +86,7 @@ def collect(
     print(f"  summary  {done.folder / 'summary.md'}")
     print(f"  archive  {done.archive} ({format_size(size_bytes)})")
     if done.silent:
-        print(f"  silent   {format_names(done.silent, 12)}")
+        print(f"  no response from {format_names(done.silent, 12)}")
     if done.missing:
         print(f"  missing  {format_count(len(done.missing), 'item')}, see missing.md")
 
@@ -98,8 +97,8 @@ def _parts(only: Sequence[str]) -> tuple[str, ...]:
     words = [word.strip().removesuffix("/") for each in only for word in each.split(",")]
     for word in words:
         if word not in PARTS:
-            hint = suggestion(word, PARTS, f"write {', '.join(PARTS[:-1])} or {PARTS[-1]}")
-            raise InvalidInput(f"--only: {word!r} is not a part of a support bundle; {hint}")
+            hint = suggestion(word, PARTS, f"use {', '.join(PARTS[:-1])} or {PARTS[-1]}")
+            raise InvalidInput(f"--only: unknown support bundle part {word!r}; {hint}")
     return tuple(part for part in PARTS if part in words or not words)
 
 
@@ -122,8 +121,8 @@ def audit(
 ) -> int:
     """Check the security of the emulator's ports, files and logins.
 
-    The audit covers the ports, files, certificates and users of the emulator on this machine. It
-    opens no connections, and exits 1 if there are findings.
+    The audit covers the emulator's ports, files, certificates and users on this machine. It doesn't
+    open any connections, and exits 1 if there are findings.
     """
     from cluster.tools.support.audit.audit import audit as check
 

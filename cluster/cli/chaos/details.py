@@ -23,15 +23,18 @@ from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.accounts.words import format_need, format_span
 from fusion.spec import Datacenter
 
-_DRAWN = "The seed chose the targets. If others match too, --seeds 1..20 tries them."
-_OTHERS = "Other {} were not tried; 'fusion chaos survey DATACENTER-FILE' tries each, and pairs."
+_DRAWN = "The targets were chosen by the seed. To test other matching targets, use --seeds 1..20."
+_OTHERS = (
+    "Other {} were not tested; 'fusion chaos survey DATACENTER-FILE' tests them all, singly and "
+    "in pairs."
+)
 
 
 def details_of(evidence: Evidence, datacenter: Datacenter) -> dict[str, list[Remark]]:
     """Return the remarks by heading. Some headings may have none."""
     run = evidence.run
     return {
-        "figures": list(_figures(evidence)),
+        "measurements": list(_figures(evidence)),
         "outages": list(_accounts(run)),
         "what happened": [*_faults(evidence), *_orders(run), *_reactions(evidence)],
         "notes": [Remark("", note) for note in _notes(evidence, datacenter) if note],
@@ -59,7 +62,7 @@ def _accounts(run: Run) -> Iterator[Remark]:
         count = len(account.outages())
         times = f" in {count} outages" if count > 1 else ""
         began = format_span(account.phases[0].from_s)
-        text = f"down for {format_seconds(account.lost_s)}{times}, from {began}"
+        text = f"down for {format_seconds(account.lost_s)}{times}, starting at {began}"
         if account.kind is AccountKind.SERVICE:
             yield Remark(f"service {account.name}", f"{text}; {format_need(account)}")
         else:
@@ -73,7 +76,7 @@ def _faults(evidence: Evidence) -> Iterator[Remark]:
     for fault in evidence.run.faults:
         # Lost disks also strike VMs on other hosts.
         has_vms = fault.vms and not spec_of(fault.kind).destroys_host_disks
-        there = f"; VMs there: {names(fault.vms)}" if has_vms else ""
+        there = f"; affected VMs: {names(fault.vms)}" if has_vms else ""
         yield Remark(fault.name, format_fault(fault, planned.get(fault.name)) + there)
 
 
@@ -81,8 +84,8 @@ def _orders(run: Run) -> Iterator[Remark]:
     """Yield the orders that were done. The answer has the others."""
     for order in run.orders:
         if not order.problem:
-            done = f"{order} at {format_span(order.at_s)} was done"
-            yield Remark("order", "; ".join(filter(None, (done, order.summary))))
+            done = f"{order} at {format_span(order.at_s)} completed"
+            yield Remark("operation", "; ".join(filter(None, (done, order.summary))))
 
 
 def _reactions(evidence: Evidence) -> Iterator[Remark]:

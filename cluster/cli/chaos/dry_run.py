@@ -48,7 +48,7 @@ def plan_lines(loaded: Loaded, speed: float = math.inf) -> Iterator[str]:
         yield f"  at {format_duration(order.at_s)}: {' '.join(words)}"
     yield from _epilogue_lines(loaded, speed)
     if commands := [*command_lines(loaded)]:
-        yield "with --run-programs, it runs:"
+        yield "with --run-programs, it would run:"
         yield from (f"  {line}" for line in commands)
     yield "blast radius:"
     for line in _radius_lines(loaded):
@@ -66,7 +66,9 @@ def _epilogue_lines(loaded: Loaded, speed: float) -> Iterator[str]:
     epilogue_s = epilogue_of(loaded)
     if why := explain_too_long(epilogue_s, speed):
         result = (
-            "unless it fails, it will be inconclusive. " if loaded.experiment.conditions else ""
+            "unless it fails, the result will be inconclusive. "
+            if loaded.experiment.conditions
+            else ""
         )
         yield from paragraph(f"{result}{why}", "  ", indent=4)
     elif epilogue_s:
@@ -85,8 +87,8 @@ def _radius_lines(loaded: Loaded) -> Iterator[str]:
             yield role if alone else f"{_counted(len(found), role)}: {names(found)}"
     if carried := vms_on_planned_hosts(loaded):
         yield (
-            f"and whichever of {_counted(len(carried), PartyRole.VM)} run on these hosts at that "
-            "time"
+            f"and up to {_counted(len(carried), PartyRole.VM)}, depending on which are running on "
+            "these hosts at the time"
         )
 
 
@@ -97,19 +99,19 @@ def _counted(number: int, role: PartyRole) -> str:
 def _aim_line(aim: ExpectedTargets) -> str:
     fault, selector = aim.fault, aim.fault.targets
     lasting = f" for {format_duration(fault.lasts_s)}" if fault.lasts_s else ""
-    lasting = " to the end" if fault.to_the_end else lasting
+    lasting = " until the end" if fault.to_the_end else lasting
     if aim.targets:
         targets = names(aim.targets)
         if len(aim.targets) < len(aim.candidates):
-            targets += f", chosen at random from {len(aim.candidates)}"
+            targets += f", chosen at random out of {len(aim.candidates)}"
     elif selector.leader_of:
-        host = "" if PartyRole.VM in fault.kind.spec.targets else "the host of "
-        targets = f"{host}the VM that leads {selector.leader_of} at that time"
+        host = "" if PartyRole.VM in fault.kind.spec.targets else "the host running "
+        targets = f"{host}the leader of {selector.leader_of} at the time"
     elif selector.host_of:
-        targets = f"the host that runs {selector.host_of} at that time"
+        targets = f"the host running {selector.host_of} at the time"
     else:
         some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
-        targets = f"{some_of}{names(aim.candidates)}, chosen by their state at that time"
+        targets = f"{some_of}{names(aim.candidates)}, chosen by their state at the time"
     peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
     what = f"{fault.kind} of {targets}{peers}{planes_and_direction(fault)}"
     return f"at {format_duration(fault.at_s)}{lasting}: {what}"

@@ -96,7 +96,7 @@ def comparison_lines(campaign: ReportedCampaign) -> Iterator[str]:
             yield from _table("mean of", names, part)
     yield from _zero_figures(everything, nonzero)
     yield from paragraph(
-        f"in brackets: difference from {campaign.trials[0].name} on the same seeds, where "
+        f"in brackets: difference from {campaign.trials[0].name} with the same seeds, where "
         "statistically significant",
         indent=2,
         width=table_width(),

@@ -56,11 +56,11 @@ def show_forecast(datacenter: str | None, wanted: Fault, *, json: bool) -> int:
 
 def show(found: Forecast) -> None:
     """Print a line for each VM and service."""
-    lasts = format_duration(found.fault.lasts_s) if found.fault.lasts_s else "until it is healed"
+    lasts = format_duration(found.fault.lasts_s) if found.fault.lasts_s else "until healed"
     has_duration = found.fault.has_duration
     label = f"{found.fault.kind} of {', '.join(found.fault.targets)}"
     output.sentence(
-        f"{label}{f', {lasts}' if has_duration else ''}, simulated from the present state:"
+        f"{label}{f', {lasts}' if has_duration else ''}, simulated from the current state:"
     )
     if found.unfinished:
         output.sentence(f"all times are lower bounds: {found.unfinished}")
@@ -69,10 +69,10 @@ def show(found: Forecast) -> None:
         Column("VM", [each.vm for each in found.vms]),
         Column("ON", [each.host for each in found.vms]),
         Column("RESTARTS ON", [each.to_host or "-" for each in found.vms]),
-        Column("RUNS AFTER", [_seconds(each.runs_after_s) for each in found.vms]),
+        Column("RUNNING AFTER", [_seconds(each.runs_after_s) for each in found.vms]),
         Column("DOWNTIME", [_downtime(each, found.fault) for each in found.vms]),
     )
-    tables.show(console, columns, "no VM stops, and all clients get answers")
+    tables.show(console, columns, "no VMs would stop, and all clients would keep getting responses")
     reasons: dict[str, list[VmEffect]] = {}
     for effect in found.vms:
         if why := _why(effect, "these VMs"):
@@ -83,12 +83,12 @@ def show(found: Forecast) -> None:
         for line in paragraph(f"{format_names(vms, NAMED)}: {why}", indent=2):
             print(line)
     if len(reasons) > MOST_REASONS:
-        print(f"and {len(reasons) - MOST_REASONS} more reasons; --json has all")
+        print(f"and {len(reasons) - MOST_REASONS} more reasons; use --json to see them all")
     returning = {each.vm for each in found.vms if not each.why}
     of_vms = [it for it in found.accounts if it.kind is AccountKind.VM and it.name in returning]
     if of_vms:
         last = max(of_vms, key=lambda account: account.lost_s)
-        print(*paragraph(f"{last.name} takes longest: {_causes(last)}", indent=2), sep="\n")
+        print(*paragraph(f"{last.name} takes the longest: {_causes(last)}", indent=2), sep="\n")
     if found.spread_s >= SHOWN_SPREAD_S:
         output.sentence(f"restart times can vary by ±{_seconds(found.spread_s)}")
     accounts = {it.name: it for it in found.accounts if it.kind is AccountKind.SERVICE}
@@ -114,7 +114,7 @@ def _why(effect: VmEffect, name: str) -> str:
 
 def _downtime(effect: VmEffect, fault: Fault) -> str:
     if effect.data_lost:
-        return "for good"
+        return "permanent"
     outlasts_fault = bool(fault.lasts_s) and effect.silent_s == math.inf
     return "stays down" if outlasts_fault else _seconds(effect.silent_s)
 
@@ -122,10 +122,10 @@ def _downtime(effect: VmEffect, fault: Fault) -> str:
 def _service(effect: ServiceEffect, fault: Fault) -> str:
     already = "; it is already down" if effect.already else ""
     if effect.data_lost:
-        return f"down for good, with lost volumes ({format_group(effect.reason)}){already}"
-    down = "at worst down" if effect.is_doubted else "down"
+        return f"down permanently because volumes are lost ({format_group(effect.reason)}){already}"
+    down = "in the worst case, down" if effect.is_doubted else "down"
     if math.isinf(effect.lost_s):
-        until = "also after the fault" if fault.lasts_s else "until the fault is healed"
+        until = "even after the fault is healed" if fault.lasts_s else "until the fault is healed"
         return f"{down} {until} ({format_group(effect.reason)}){already}"
     if effect.lost_s:
         return f"{down} for {_seconds(effect.lost_s)} ({format_group(effect.reason)}){already}"

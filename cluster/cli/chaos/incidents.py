@@ -49,8 +49,8 @@ class IncidentOptions:
         for_s = math.inf if duration is None else values.duration(duration, "--for")
         if not SHORTEST_EVERY_S <= every_s < for_s:
             raise InvalidInput(
-                f"--every: must be at least {SHORTEST_EVERY_S:g}s, and below --for if you give "
-                "that; write for example --every 1m"
+                f"--every: must be at least {SHORTEST_EVERY_S:g}s, and shorter than --for if "
+                "specified; for example, --every 1m"
             )
         return IncidentOptions(every_s, for_s, seed, json)
 
@@ -60,7 +60,7 @@ def refuse_experiment_options(options: Mapping[str, object]) -> None:
     given = [name for name, value in options.items() if value is not None and value is not False]
     if given:
         raise InvalidInput(
-            f"{given[0]}: only for an experiment, so it can't be used with --datacenter"
+            f"{given[0]}: only applies to experiments, so it can't be used with --datacenter"
         )
 
 
@@ -68,7 +68,7 @@ def inject_until_stopped(datacenter: str, options: IncidentOptions) -> int:
     """Inject random faults, and heal them at the end. Raises ``FusionError``."""
     run = find_living(datacenter)
     if run.phase != "up":
-        raise NothingRuns(f"datacenter {run.datacenter} is still being launched; try again soon")
+        raise NothingRuns(f"datacenter {run.datacenter} is still launching; try again shortly")
 
     async def session(interrupted: Callable[[], bool]) -> int:
         async with opened(run) as connection:
@@ -80,7 +80,9 @@ def inject_until_stopped(datacenter: str, options: IncidentOptions) -> int:
         with first_interrupt() as interrupted:
             return asyncio.run(session(interrupted))
     except KeyboardInterrupt:
-        output.note(f"faults may be left; see 'fusion chaos status -d {run.datacenter}'")
+        output.note(
+            f"some faults may still be active; see 'fusion chaos status -d {run.datacenter}'"
+        )
         return ExitCode.ABORTED
 
 
@@ -130,7 +132,9 @@ class _IncidentSession:
                 await asyncio.wait([task], timeout=POLL_S)
             if _has_ended(self._run):
                 name = self._run.datacenter
-                raise Aborted(f"datacenter {name} has gone down, so no more faults are injected")
+                raise Aborted(
+                    f"datacenter {name} has gone down, so no more faults will be injected"
+                )
             if task.done():
                 task.result()
         finally:
@@ -141,8 +145,8 @@ class _IncidentSession:
         span = f" for {format_duration(options.for_s)}" if math.isfinite(options.for_s) else ""
         output.note(
             f"injecting a fault into {self._run.datacenter} about every "
-            f"{format_duration(options.every_s)}{span}, with seed {options.seed}; "
-            "Ctrl-C heals them and stops"
+            f"{format_duration(options.every_s)}{span}, with seed {options.seed}; press Ctrl-C to "
+            "heal them and stop"
         )
 
     def _print(self, report: IncidentReport) -> None:

@@ -16,15 +16,13 @@ from fusion.errors import InvalidInput
 
 chaos_live = typer.Typer(no_args_is_help=True)
 
-Kind = Annotated[
-    str, typer.Argument(metavar="FAULT", help=f"Kind of fault: {', '.join(FaultKind)}.")
-]
+Kind = Annotated[str, typer.Argument(metavar="FAULT", help=f"Fault kind: {', '.join(FaultKind)}.")]
 Targets = Annotated[
     list[str] | None,
     typer.Argument(
         metavar="TARGET...",
-        help="Hosts, VMs or other targets, as names or patterns such as 'cna-*'. Faults of "
-        "the VRM and the gateway need no target.",
+        help="Hosts, VMs or other targets, as names or patterns such as 'cna-*'. VRM and gateway "
+        "faults don't need a target.",
     ),
 ]
 Peers = Annotated[
@@ -47,8 +45,7 @@ Way = Annotated[
     Direction | None,
     typer.Option(
         "--direction",
-        help="Affected direction of the links; out is from the targets to their peers. "
-        "Default: both.",
+        help="Direction to affect; out means from the targets to their peers. Default: both.",
     ),
 ]
 
@@ -63,21 +60,22 @@ def inject(
         typer.Option(
             "--for",
             metavar="TIME",
-            help="Heal the fault after this time, such as 30s; default: it lasts until 'fusion "
-            "chaos heal'.",
+            help="Heal the fault after this long, such as 30s; by default, it lasts until you run "
+            "'fusion chaos heal'.",
         ),
     ] = "",
     leader_of: Annotated[
         str,
         typer.Option(
             metavar="SERVICE",
-            help="Target the VM that leads this service now; for a fault of hosts or links, its "
-            "host.",
+            help="Target this service's current leader VM, or its host for host and link faults.",
         ),
     ] = "",
     rack: Annotated[
         str,
-        typer.Option(metavar="NAME", help="Target all hosts of this rack, or only TARGET there."),
+        typer.Option(
+            metavar="NAME", help="Target all hosts in this rack, or only those that match TARGET."
+        ),
     ] = "",
     peer: Peers = None,
     plane: Planes = None,
@@ -88,16 +86,16 @@ def inject(
     jitter: Annotated[
         str | None,
         typer.Option(
-            metavar="5ms", help="slow_link: mean of a random delay on top of the latency."
+            metavar="5ms", help="slow_link: mean random delay added on top of the latency."
         ),
     ] = None,
     loss: Annotated[
         str | None,
-        typer.Option(metavar="5%", help="lossy_link: percentage of packets that are lost."),
+        typer.Option(metavar="5%", help="lossy_link: percentage of packets to drop."),
     ] = None,
     duplication: Annotated[
         str | None,
-        typer.Option(metavar="5%", help="lossy_link: percentage of calls that are sent twice."),
+        typer.Option(metavar="5%", help="lossy_link: percentage of calls to duplicate."),
     ] = None,
     percent: Annotated[
         float | None,
@@ -109,7 +107,7 @@ def inject(
         ),
     ] = None,
     bandwidth: Annotated[
-        str | None, typer.Option(metavar="10Mbit/s", help="bandwidth: the bandwidth that remains.")
+        str | None, typer.Option(metavar="10Mbit/s", help="bandwidth: remaining bandwidth.")
     ] = None,
     down: Annotated[
         str | None,
@@ -124,8 +122,7 @@ def inject(
         typer.Option(
             "--rate",
             metavar="500MiB/s",
-            help="guest_memory_hog: rate of writes to memory; guest_network_hog: rate of network "
-            "traffic.",
+            help="guest_memory_hog: memory write rate; guest_network_hog: network traffic rate.",
         ),
     ] = None,
     offset: Annotated[
@@ -137,16 +134,18 @@ def inject(
     ] = None,
     delay: Annotated[
         str | None,
-        typer.Option(metavar="5s", help="late_ports: delay until the ports pass traffic."),
+        typer.Option(
+            metavar="5s", help="late_ports: delay before the ports start passing traffic."
+        ),
     ] = None,
     vlan: Annotated[
         str | None,
-        typer.Option(metavar="20", help="wrong_vlan: the VLAN that the ports are put into."),
+        typer.Option(metavar="20", help="wrong_vlan: VLAN to move the ports to."),
     ] = None,
     forecast: Annotated[
         bool,
         typer.Option(
-            "--forecast", help="Only predict the impact, by a simulation from the current state."
+            "--forecast", help="Only predict the impact, by simulating from the current state."
         ),
     ] = False,
     datacenter: DatacenterName = None,
@@ -154,9 +153,9 @@ def inject(
 ) -> int:
     """Inject a fault into a running datacenter; it lasts until it is healed.
 
-    With --for, the command waits, and heals the fault when the time is over or on Ctrl-C. With
-    --forecast, it only prints which VMs and services the fault would affect, and for how long.
-    'fusion docs faults' describes every kind of fault.
+    With --for, the command waits, then heals the fault when the time is up or you press Ctrl-C.
+    With --forecast, it only prints which VMs and services the fault would affect, and for how long.
+    'fusion docs faults' describes every fault kind.
 
     Example: fusion chaos inject host_crash cna-01 --for 2m
     """
@@ -183,11 +182,11 @@ def inject(
     }
     lasts_s = duration(lasts, "--for") if lasts else 0.0
     if lasts_s and not kind.spec.takes_duration:
-        output.note(f"--for: ignored, since {kind} has no duration")
+        output.note(f"--for: ignored because {kind} doesn't have a duration")
     if leader_of:
         if targets or rack:
             raise InvalidInput(
-                f"--leader-of: write either this or {'--rack' if rack else 'targets'}"
+                f"--leader-of: can't be used with {'--rack' if rack else 'explicit targets'}"
             )
         targets = [by_hand.leader_target(datacenter, leader_of, kind)]
     if rack:
@@ -205,29 +204,31 @@ def heal(
     name: Annotated[
         str,
         typer.Argument(
-            metavar="[ID]", help="ID of a fault, from 'fusion chaos status'; default: all faults."
+            metavar="[ID]", help="Fault ID from 'fusion chaos status'; default: all faults."
         ),
     ] = "",
     *,
-    every: Annotated[bool, typer.Option("--all", help="Heal everything, as without ID.")] = False,
+    every: Annotated[
+        bool, typer.Option("--all", help="Heal everything; same as omitting the ID.")
+    ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> int:
-    """Heal one active fault or all of them, whichever command injected them.
+    """Heal one or all active faults, no matter which command injected them.
 
-    Without an ID, this also powers on crashed hosts, such as those of 'fusion host crash'. Hosts
+    Without an ID, this also powers on crashed hosts, for example after 'fusion host crash'. Hosts
     that were shut down or are on standby stay off.
     """
     from cluster.cli.chaos import by_hand
 
     if name and every:
-        raise InvalidInput("--all: write either this or an ID")
+        raise InvalidInput("--all: can't be used with an ID")
     return by_hand.heal(datacenter, name, json=json)
 
 
 @chaos_live.command()
 def status(datacenter: DatacenterName = None, json: Json = False) -> int:
-    """List the active faults with their effects, and the crashed hosts."""
+    """List active faults and their effects, and any crashed hosts."""
     from cluster.cli.chaos import by_hand
 
     return by_hand.status(datacenter, json=json)

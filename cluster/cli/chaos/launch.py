@@ -79,7 +79,7 @@ def _place_of(loaded: Loaded, options: LiveOptions) -> _Place:
     second = loaded.datacenter.second_site
     if run is None:
         if second is not None and second.datacenter.name in there:
-            raise _site_in_use(second.datacenter.name, "runs without its first site")
+            raise _site_in_use(second.datacenter.name, "is running without its first site")
         return _Place(name)
     if run.phase != "up" and claims.claim_of(name):  # it cannot be compared yet
         return _Place(name)
@@ -92,13 +92,13 @@ def _place_of(loaded: Loaded, options: LiveOptions) -> _Place:
     elif other:
         why = f"differs from the experiment in its {other}"
     elif not is_chosen and any(is_packed(launched, host) for host in separate_hosts(loaded)):
-        why = "has targets of the faults in shared processes"
+        why = "runs some fault targets in shared processes"
     elif speed is not None and speed != (present := status_of(clock_of(run)).speed):
-        why = f"runs at speed {present:g}"
+        why = f"is running at speed {present:g}"
     elif options.netns and run.cabling is None:
-        why = "runs without namespaces"
+        why = "is running without network namespaces"
     elif options.ray_address and not ray_address.is_same(_ray_of(options), run.ray_address):
-        why = "runs on another Ray"
+        why = "is running on a different Ray cluster"
     else:
         return _Place(name, run)
     if second is not None:  # faults name the sites
@@ -179,8 +179,8 @@ def source_of(name: str) -> Running:
         claims.check_unclaimed([name])
     if run.world == SIMULATED:
         raise Refused(
-            f"--datacenter: {name} is simulated, and a live experiment needs real processes; use "
-            "'fusion chaos inject' there, or leave the option out"
+            f"--datacenter: {name} is simulated, but a live experiment needs real processes; use "
+            "'fusion chaos inject' on it, or remove this option"
         )
     files = launch_record(Path(run.folder)).inputs.source
     source = next(iter(files), name)
@@ -188,8 +188,8 @@ def source_of(name: str) -> Running:
         source = str(copy)
     if not (Path(source).is_file() if files else name in datacenter_file.scenarios()):
         raise Refused(
-            f"--datacenter: the file from which {name} was launched no longer exists; leave "
-            "the option out, and name that file in the experiment"
+            f"--datacenter: the file that {name} was launched from no longer exists; remove this "
+            "option and specify the datacenter file in the experiment"
         )
     return Running(source, load_datacenter(Path(run.folder)))
 
@@ -199,10 +199,10 @@ def check_runs_in(name: str, loaded: Loaded, options: LiveOptions) -> None:
     place = _place_of(loaded, options)
     if place.run is None or place.name != name:
         claims.check_unclaimed([name])
-        why = place.why or "has a different name than in its file"
+        why = place.why or "was launched under a different name from the one in its file"
         raise Refused(
-            f"--datacenter: {name} {why}; without the option, a second datacenter is launched "
-            "beside it"
+            f"--datacenter: {name} {why}; remove this option to launch a second datacenter "
+            "alongside it"
         )
 
 
@@ -232,8 +232,8 @@ def check_launch(loaded: Loaded, options: LiveOptions) -> None:
     of_machines = [kind for kind in kinds if kind.spec.extent is Extent.MACHINE]
     if of_machines and not of_several:
         raise Refused(
-            f"{of_machines[0]}: the datacenter has a single Ray node, which runs its VRM; "
-            "name a cluster of several nodes with --ray-address or RAY_ADDRESS"
+            f"{of_machines[0]}: the datacenter has only one Ray node, and its VRM runs there; "
+            "specify a multi-node cluster with --ray-address or RAY_ADDRESS"
         )
 
 
@@ -270,12 +270,8 @@ def carry_out_live(
             there = load_datacenter(Path(run.folder)).clients
             choice = choose_clients(loaded.datacenter.clients, there, loaded.experiment.name)
             if choice.missing:
-                more = (
-                    "1 client is"
-                    if len(choice.missing) == 1
-                    else f"{len(choice.missing)} clients are"
-                )
-                note(f"{more} added to it until the experiment ends")
+                more = "1 client" if len(choice.missing) == 1 else f"{len(choice.missing)} clients"
+                note(f"adding {more} for the duration of the experiment")
             registry = ExperimentRegistry(Path(run.folder))
             with registry.running(loaded.experiment.name), noting_pauses(run, show_time):
                 evidence = await carry_out(
@@ -296,9 +292,9 @@ def carry_out_live(
     with _claimed_place(loaded, options) as place:
         if place.run is not None or not changes:
             if changes:
-                note(f"the faults follow the control, in which {changes}")
+                note(f"the faults are injected after the control run, during which {changes}")
             return asyncio.run(session(place))
-        note(f"the control has a launch of its own, since {changes}")
+        note(f"the control run gets its own launch because {changes}")
         first = asyncio.run(session(place, only_control=True))
         if _ends_experiment(first.control):
             return first
@@ -320,7 +316,7 @@ def _changes_in_control(loaded: Loaded) -> str:
     if not loaded.experiment.has_faults:
         return ""
     if loaded.experiment.orders:
-        return "orders change the datacenter"
+        return "operations change the datacenter"
     if any(cluster.planned for cluster in loaded.datacenter.clusters):
         return "DRS or power management may move VMs"
     return ""
@@ -343,8 +339,8 @@ async def _datacenter(
         return
     if place.why:
         note(
-            f"the running datacenter {loaded.datacenter.name} {place.why}; it is left alone, and "
-            f"{name} is launched beside it"
+            f"the running datacenter {loaded.datacenter.name} {place.why}; leaving it alone and "
+            f"launching {name} alongside it"
         )
     source = loaded.experiment.scenario
     arguments = launcher_arguments(
@@ -368,7 +364,7 @@ async def _datacenter(
     try:
         yield await _launched(launcher, interrupted)
     finally:
-        note(f"shutting {name} down ...")
+        note(f"shutting down {name} ...")
         await launcher.shut_down()
 
 
@@ -413,7 +409,7 @@ async def _launched(launcher: LauncherProcess, interrupted: Callable[[], bool]) 
         await following
     run = launcher.run()
     if run is None:
-        raise FusionError("the launcher reports that it is up, but there is no record of the run")
+        raise FusionError("the launcher reports that it is up, but the run record is missing")
     return run
 
 

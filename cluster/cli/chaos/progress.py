@@ -62,7 +62,7 @@ def step_text(progress: ExperimentProgress) -> str:
 
 def _what_runs(values: dict[str, float]) -> str:
     if "hosts_normal" not in values:
-        return "the VRM does not answer"
+        return "the VRM is not responding"
     running = f"{values['vms_running']:.0f}" if "vms_running" in values else "an unknown number of"
     return f"{running} VMs running, {values['hosts_normal']:.0f} hosts up"
 

@@ -43,24 +43,26 @@ _UNTESTED = "may help (not tested)"
 def check_options(*, is_live: bool, has_seeds: bool, is_dry_run: bool) -> None:
     """Raise ``InvalidInput`` if another option excludes ``--remedies``."""
     if is_live:
-        raise InvalidInput("--remedies: only in the simulated world; leave out --world live")
+        raise InvalidInput("--remedies: only available in the simulated world; remove --world live")
     if has_seeds:
-        raise InvalidInput("--remedies: only with one seed; give --seed with one that fails")
+        raise InvalidInput(
+            "--remedies: only works with a single seed; use --seed to pick one that fails"
+        )
     if is_dry_run:
-        raise InvalidInput("--remedies and --dry-run exclude each other; give one of them")
+        raise InvalidInput("--remedies and --dry-run can't be used together")
 
 
 def check_experiment(loaded: Loaded) -> None:
     """Raise ``InvalidInput`` if no change of this datacenter can be tested."""
     if loaded.datacenter.programs is not None:
         raise InvalidInput(
-            "--remedies: runs with real programs cannot be repeated exactly; leave the option out"
+            "--remedies: runs with real programs can't be repeated exactly; remove this option"
         )
     # Edits need the groups of hosts and VMs that users write. In a state, these are expanded.
     if not has_groups(source := loaded.experiment.scenario):
         raise InvalidInput(
-            f"--remedies: {source} is the state of a datacenter, which cannot be edited; name the "
-            "file that describes it"
+            f"--remedies: {source} is a datacenter state, which can't be edited; use the original "
+            "datacenter file"
         )
 
 
@@ -87,7 +89,7 @@ class Remedies:
             return
         if self._candidates and not self._are_wanted:
             changes = format_count(len(self._candidates), "change")
-            yield f"--remedies tests {changes}"
+            yield f"add --remedies to test {changes}"
             sort, advice = advice_for(self._evidence, self._loaded.datacenter)
             if sort in OF_FAILED_PARTS:
                 yield f"{_UNTESTED}: {advice}"
@@ -103,7 +105,7 @@ class Remedies:
             elif not passed or trial.outcome is TrialOutcome.INTERRUPTED:
                 yield _why_no_remedy(trial)
         if self._are_wanted and not self._candidates:
-            yield "--remedies found no change of the datacenter file to test"
+            yield "--remedies found no datacenter file changes to test"
         if advice := self._advice():
             yield f"{_UNTESTED}: {advice}"
 
@@ -143,7 +145,7 @@ class Remedies:
             with first_interrupt():
                 return candidates_for(self._loaded, self._evidence)
         except FusionError as problem:  # a file has changed during the run; the verdict stands
-            output.note(f"note: no remedy can be tested: {problem}")
+            output.note(f"note: can't test remedies: {problem}")
             return []
 
     @cached_property
@@ -192,7 +194,10 @@ def _edit_lines(trial: Trial) -> Iterator[str]:
     """
     yield from (f"    {line}" for line in trial.candidate.lines)
     if trial.unaddressed:
-        yield f"not counted: the loss of {some_of(trial.unaddressed)}, which this does not prevent"
+        yield (
+            f"not counted: the loss of {some_of(trial.unaddressed)}, which this change doesn't "
+            "prevent"
+        )
 
 
 def _tested_text(trial: Trial) -> str:
@@ -206,7 +211,7 @@ def _tested_text(trial: Trial) -> str:
     # A hypothesis may tolerate a breach for a time, so its worst value could look like a failure.
     if trial.value is not None and not isinstance(finding.of, Hypothesis):
         words += f": {FigureKey.of(finding.condition).shown_bare(trial.value)}"
-    return f"{words}, whichever of their hosts fails" if len(trial.findings) > 1 else words
+    return f"{words}, whichever of their hosts dies" if len(trial.findings) > 1 else words
 
 
 def _why_no_remedy(trial: Trial) -> str:
@@ -215,9 +220,9 @@ def _why_no_remedy(trial: Trial) -> str:
         case TrialOutcome.INTERRUPTED:
             return f"interrupted, so not tested: {title}"
         case TrialOutcome.REJECTED:
-            return f"rejected: {title}, since {trial.why}"
+            return f"rejected: {title}, because {trial.why}"
         case TrialOutcome.INCONCLUSIVE:
-            return f"not proven with {title}: {trial.why}"
+            return f"inconclusive with {title}: {trial.why}"
     return f"still fails with {title}: {trial.why}"
 
 

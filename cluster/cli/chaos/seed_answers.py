@@ -57,7 +57,7 @@ def seed_lines(outcomes: Sequence[SeedOutcome]) -> Iterator[str]:
     notices = [Remark(f"seed {seed}", str(notice)) for notice, seed in first_seeds.items()]
     yield from remark_lines(notices[:MOST_LISTED])
     if more := notices[MOST_LISTED:]:
-        yield f"  and {len(more)} more such remarks; --junit writes all"
+        yield f"  and {len(more)} more like this; use --junit to get them all"
 
 
 def _vms_left_down(outcomes: Sequence[SeedOutcome]) -> list[Remark]:
@@ -67,7 +67,11 @@ def _vms_left_down(outcomes: Sequence[SeedOutcome]) -> list[Remark]:
         return []
     vms = format_reasons([fate for fates in harmful for fate in fates])
     seeds = f"in {len(harmful):,} of {len(outcomes):,} seeds"
-    return [Remark("still down", f"{seeds}: {vms}; figures count only the time until the end")]
+    return [
+        Remark(
+            "still down", f"{seeds}: {vms}; measurements only cover the time until the run ended"
+        )
+    ]
 
 
 def _other_failures(telling: SeedOutcome, others: Sequence[SeedOutcome]) -> Iterator[str]:

@@ -90,7 +90,7 @@ def _shortage(design: Design, found: Overview) -> Shortage | None:
     how_much = design.homeless[0].why
     fullest = found.clusters[0]
     if 1 < fullest.first.share < math.inf:
-        whose = f"the VMs of {fullest.name}" if len(found.clusters) > 1 else "all VMs together"
+        whose = f"the VMs in {fullest.name}" if len(found.clusters) > 1 else "all VMs combined"
         share, resource = format_filling(fullest.first.share), resource_name(fullest.first.resource)
         how_much = f"{whose} need {share} of the {resource}"
     return Shortage(len(vms), sum(vm.counted_bytes for vm in vms), how_much)

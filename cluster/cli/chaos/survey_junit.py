@@ -49,7 +49,7 @@ def survey_suite(
     summary = "\n".join(label + text for label, text in lines(result, ""))
     verdict = _verdict(result, cases, stopped=stopped)
     if obstacles:
-        verdict = verdict._replace(why=f"It was not simulated: {'; '.join(obstacles)}.")
+        verdict = verdict._replace(why=f"Not simulated: {'; '.join(obstacles)}.")
     verdict = verdict._replace(text=f"{verdict.why}\n{summary}".lstrip())
     return Suite(
         name=f"survey of {source}",
@@ -68,7 +68,7 @@ def _verdict(result: SurveyResult, cases: list[Case], *, stopped: bool) -> Case:
     if not stopped and (missed := names(Status.FAILURE)):
         return Case("verdict", Status.FAILURE, "missed", f"Missed: {missed}.")
     if exit_code([result], stopped):
-        why = "It was interrupted." if stopped else "It did not finish."
+        why = "The survey was interrupted." if stopped else "The survey did not finish."
         return Case("verdict", Status.ERROR, "unfinished", " ".join([why, *extent(result)]))
     if result.deaths_only:
         told = f"{failure_headline(result)}. {worst_failure(result)}".strip()
@@ -84,9 +84,9 @@ def _objective(service: ServiceYear) -> Case:
         f"{span(service.high_s)}); its error budget is {span(service.allowed_s)} a year."
     )
     if service.at_least:
-        why += f" It may be much more: {service.at_least}."
+        why += f" It could be much higher: {service.at_least}."
     if service.verdict is Verdict.UNKNOWN:
-        why = "Not every single failure was tried."
+        why = "Not all single failures were tested."
     name = f"{service.name}: objective {percent(service.objective)}"
     return Case(name, _STATUS[service.verdict], service.verdict.value, why)
 
@@ -97,7 +97,7 @@ def _verified(verification: Verification) -> Iterator[Case]:
         yield Case("all years were simulated", status, "unfinished", verification.problem)
     for each in verification.services:
         yield Case(
-            f"{each.name}: the forecast agrees with simulated years",
+            f"{each.name}: the forecast matches the simulated years",
             Status.PASSED if each.agreement is Agreement.AGREES else Status.SKIPPED,
             each.agreement.value,
             f"Forecast {span(each.forecast_s)} a year, simulated {simulated(each)}: "

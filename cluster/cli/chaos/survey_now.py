@@ -29,7 +29,7 @@ def file_of_now(name: str, folder: Path | None) -> Iterator[str]:
     for note in notes:
         output.note(f"note: {note}")
     if not services_of(datacenter).services:
-        raise Refused(f"datacenter {name} has no running VM")
+        raise Refused(f"datacenter {name} has no running VMs")
     text = resolved_text(datacenter)
     with TemporaryDirectory() as temporary:
         file = (folder or Path(temporary)) / f"{name}-now.json"

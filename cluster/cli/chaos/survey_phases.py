@@ -50,7 +50,7 @@ class Phases:
 
         reached = map(survey.run.cells_reached, survey.singles_by_harm)
         weights = trial_weights(reached, survey.run.datacenter)
-        self._progress.begin("runs of single failures", is_last=False, guess_s=0.0, weights=weights)
+        self._progress.begin("single-failure runs", is_last=False, guess_s=0.0, weights=weights)
         survey.try_singles(ended)
         ended()
         self._each_s = (monotonic() - began_s) / max(len(known), 1)
@@ -93,7 +93,7 @@ class Phases:
         """Show how many first failures of pairs were tried alone, and then how many have pairs."""
         survey = self._survey
         if survey.firsts_tried < survey.firsts:
-            noun, done, guess_s = "runs of first failures", survey.firsts_tried, self._each_s
+            noun, done, guess_s = "first-failure runs", survey.firsts_tried, self._each_s
         else:
             noun, done, guess_s = "first failures paired", survey.firsts_planned, 0.0
         if noun != self._planning_noun:
@@ -109,8 +109,8 @@ class Phases:
         if most_s <= self._noted_s / 10:
             self._noted_s = most_s
             self._progress.note(
-                f"After {format_count(self._survey.pairs_tried, 'pair')}, the others could add at "
-                f"most {at_most(most_s)} a year to any service."
+                f"After {format_count(self._survey.pairs_tried, 'pair')}, the rest could add at "
+                f"most {at_most(most_s)} of downtime a year to any service."
             )
 
     def confirm(self, limit: TimeLimit) -> list[Finding]:

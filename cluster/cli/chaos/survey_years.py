@@ -23,7 +23,7 @@ def check_years(
 ) -> None:
     """Raise ``Refused`` before any survey if no year of ``datacenter`` can be simulated."""
     try:
-        progress.begin("a day without failures")
+        progress.begin("simulating a day without failures")
         with suppress(KeyboardInterrupt):
             check_skipping(datacenter, limit.ended)
     except Refused as problem:
@@ -44,7 +44,7 @@ def verify(
     """Simulate years; after an interruption, or the end of the time, compare those that ended."""
     plan = Years.of(survey.run.datacenter, count, survey.run.lasts_s)
     if not survey.complete:
-        return verified(survey, (), plan.planned, "not every single failure was tried before")
+        return verified(survey, (), plan.planned, "not all single failures had been tested")
     years: list[SimulatedYear] = []
     of_years = limit.part(_YEARS_SHARE)
 
@@ -54,7 +54,7 @@ def verify(
         return of_years.ended()
 
     with suppress(KeyboardInterrupt):
-        progress.begin("simulated years" if plan.runs == plan.planned else "parts of years")
+        progress.begin("simulated years" if plan.runs == plan.planned else "partial years")
         if not of_years.ended():
             for year in plan.simulate(jobs, nodes, ended):
                 years.append(year)

@@ -156,7 +156,7 @@ def lines_of(text: str, beginning: str) -> list[str]:
 
 def failure_of(command: Command) -> FusionError:
     """Return the error for a command that has ended in an unexpected way."""
-    problem = f"'{command.line}' has ended with exit code {command.process.returncode}"
+    problem = f"'{command.line}' exited with code {command.process.returncode}"
     last_line = command.output.strip().rpartition("\n")[2].removeprefix("error: ")
     return FusionError(f"{problem}: {last_line}" if last_line else problem)
 
@@ -176,7 +176,7 @@ def temporary_commands() -> Iterator[Commands]:
                 commands.close()
         except FusionError as failure:
             is_kept = True
-            raise FusionError(f"{failure}; the demonstration's logs are in {folder}") from failure
+            raise FusionError(f"{failure}; the demo's logs are in {folder}") from failure
         finally:
             if not is_kept:
                 shutil.rmtree(folder, ignore_errors=True)

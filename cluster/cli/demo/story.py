@@ -24,25 +24,25 @@ _RUN_EXPERIMENT = ("chaos", "run", _EXPERIMENT, "--remedies", "--report", _REPOR
 #: Time between two lines while something is awaited, and until the demonstration gives up.
 _PAUSE_S, _PATIENCE_S = 3.0, 600.0
 
-_NEXT = f"""\
-fusion up tour                   # a datacenter of your own, with all these features
-fusion example {_BASE}         # copy the shop's file, and then:
-fusion chaos survey {_BASE}    # find all its weak spots
-fusion docs concepts             # how it works"""
+_NEXT = (
+    "fusion up tour                   # your own datacenter, with all these features\nfusion "
+    f"example {_BASE}         # copy the shop's file, then:\nfusion chaos survey {_BASE}    # "
+    "find all its weak spots\nfusion docs concepts             # how it works"
+)
 
 
 def demo() -> None:
-    """Watch DRS, a live migration, FT and HA at work, in about a minute.
+    """Watch DRS, live migration, FT and HA in action, in about a minute.
 
-    The demo launches a small datacenter, and shows each command that it runs. It writes the report
-    of an experiment to demo-report, and doesn't touch your own datacenters.
+    The demo launches a small datacenter and shows each command it runs. It writes an experiment
+    report to demo-report, and doesn't touch your own datacenters.
     """
     report = Path(_REPORT)
     try:
         check_folder(report, "the report")
     except InvalidInput as error:
         problem = str(error).rpartition("; ")[0]
-        raise InvalidInput(f"{problem}; run the demonstration in another folder") from error
+        raise InvalidInput(f"{problem}; run the demo in another folder") from error
     with temporary_commands() as fusion:
         for name in (_DATACENTER, _BASE, _EXPERIMENT):
             shutil.copyfile(examples.find(name).file, fusion.folder / name)
@@ -92,7 +92,7 @@ def _migrate(fusion: Commands) -> None:
 
 def _crash_database_host(fusion: Commands) -> str:
     """Crash the host of db and pay, and return its name."""
-    _heading(fusion, "5. Crash the host of db and pay. Only pay has fault tolerance (FT).")
+    _heading(fusion, "5. Crash the host running db and pay. Only pay has fault tolerance (FT).")
     host = _database_host(fusion)
     fusion.run("host", "crash", host)
     return host
@@ -116,7 +116,7 @@ def _follow_outage(fusion: Commands, crashed_host: str) -> None:
         # The shop also looks fine until the crash is noticed.
         elif lines_of(status, "services: 1 up") and _database_host(fusion) != crashed_host:
             return
-    raise FusionError(f"the shop has not returned within {_PATIENCE_S:.0f} s")
+    raise FusionError(f"the shop did not recover within {_PATIENCE_S:.0f} s")
 
 
 def _show_recovery(fusion: Commands) -> None:

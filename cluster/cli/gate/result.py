@@ -13,7 +13,7 @@ from cluster.cli.terminal.result_files import Write, deliver_verdict
 from cluster.files.junit import Status, Suite, verdict_suite
 from cluster.files.output_files import write_text
 
-UNWRITTEN = "The output or a file of the report could not be written."
+UNWRITTEN = "The output or a report file could not be written."
 
 
 @dataclass(frozen=True, slots=True)

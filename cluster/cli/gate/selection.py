@@ -58,11 +58,13 @@ class Selection:
                 self._add_file(source, is_named=True)
             elif not self._add_folder(Path(source), ()):
                 self.sources[source] = (
-                    f"{source} has no {wanted}; name a folder with such files, which end in .yaml "
-                    "or .yml"
+                    f"no {wanted} found in {source}; specify a folder that contains .yaml or .yml "
+                    "files"
                 )
         if not self.sources:
-            raise InvalidInput("these are all datacenter files; name an experiment, or its folder")
+            raise InvalidInput(
+                "these are all datacenter files; specify an experiment or a folder of experiments"
+            )
 
     def _add_folder(self, folder: Path, above: tuple[Path, ...]) -> bool:
         """Add all that is below ``folder``; return whether any of it gets a verdict."""
@@ -81,7 +83,7 @@ class Selection:
             if entry.is_dir():
                 found |= self._add_folder(entry, (*above, folder.resolve()))
             elif above and entry.match("finding-*.yaml") and folder / "survey.json" in entries:
-                self.skipped[str(entry)] = "part of the report of a survey"
+                self.skipped[str(entry)] = "part of a survey report"
             elif entry.suffix.lower() in SUFFIXES:
                 found |= self._add_file(str(entry), is_named=False)
         return found
@@ -106,7 +108,7 @@ class Selection:
 def _is_folder(source: str, packaged: Collection[str]) -> bool:
     found = os.path.isdir(source)  # noqa: PTH112 - an empty argument is not the current folder
     if found and source in packaged:
-        output.note(f"note: {source} is the packaged file; for the folder, write {source}/")
+        output.note(f"note: {source} refers to the packaged file; for the folder, use {source}/")
         return False
     return found
 

@@ -22,7 +22,7 @@ from fusion.errors import FusionError, InvalidInput
 
 SUMMARY_FORMAT = "fusion-chaos-summary/1"
 
-UNFINISHED = "It has no result: the command was interrupted or killed, or is still running."
+UNFINISHED = "No result: the command was interrupted or killed, or is still running."
 
 #: The other files of a report stay until they are replaced, since a live run cannot be made again.
 _VERDICTS = ("report.html", "report.json")
@@ -120,8 +120,8 @@ def _remove_page(page: Path) -> None:
 def _check_junit(file: Path, inputs: Sequence[str]) -> None:
     if not _is_stream(file) and _may_be_input(Path(os.path.realpath(file)), inputs):
         raise InvalidInput(
-            f"--junit: {title_of(file)} may be an input, and is not overwritten; name a file for "
-            "the report, such as junit.xml"
+            f"--junit: won't overwrite {title_of(file)} because it may be an input file; specify "
+            "a report file, such as junit.xml"
         )
     check_file(file, "--junit")
 

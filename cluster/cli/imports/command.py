@@ -48,7 +48,7 @@ def import_estate(
         list[str] | None,
         typer.Option(
             metavar="NAME",
-            help="Import only this cluster, named as in the export or as in the file; can be "
+            help="Import only this cluster, by its name in the export or in the file; can be "
             "repeated.",
         ),
     ] = None,
@@ -56,31 +56,29 @@ def import_estate(
         list[Path] | None,
         typer.Option(
             metavar="FILE",
-            help="Table that assigns hosts to racks (columns host and rack) or datastores to "
-            "arrays (columns datastore and array), whatever their type; can be repeated.",
+            help="Table that assigns hosts to racks (columns host and rack) or datastores of any "
+            "type to arrays (columns datastore and array); can be repeated.",
         ),
     ] = None,
     replication: Annotated[
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="Jobs of ZFS replication in Proxmox VE, from: pvesh get /cluster/replication.",
+            help="Proxmox VE ZFS replication jobs, from: pvesh get /cluster/replication.",
         ),
     ] = None,
     loads: Annotated[
         list[Path] | None,
         typer.Option(
             metavar="FILE",
-            help="Measured loads of the VMs, exported from Get-Stat, vROps or Prometheus; can be "
-            "repeated.",
+            help="Measured VM loads, exported from Get-Stat, vROps or Prometheus; can be repeated.",
         ),
     ] = None,
     load_unit: Annotated[
         str | None,
         typer.Option(
             metavar="UNIT",
-            help="Unit of the loads, if their file does not state it: mhz, ghz, percent, share or "
-            "cores.",
+            help="Load unit, if the file doesn't specify one: mhz, ghz, percent, share or cores.",
         ),
     ] = None,
     encoding: Annotated[
@@ -98,19 +96,24 @@ def import_estate(
 ) -> None:
     """Create a datacenter file from a vSphere or Proxmox inventory, or from traces.
 
-    VMs start on the hosts on which they ran. Values that the export lacks are assumed, and marked
-    as assumptions in the file. The file names the platform of the export, whose timers then apply.
-    The command ends with the weak spots that it found, and the command to run next.
+    VMs start on the hosts they were running on. Values missing from the export are assumed, and
+    marked as such in the file. The file records the source platform, so that platform's timers
+    apply. At the end, the command lists any weak spots it found and suggests what to run next.
     """
     if json and str(file) == STANDARD_OUTPUT:
-        raise InvalidInput("--json: standard output has the datacenter file; name a file instead")
+        raise InvalidInput(
+            "--json: can't be used when the datacenter file goes to standard output; specify a "
+            "file instead"
+        )
     if file.exists() and not source.exists() and not source.suffix:
         raise InvalidInput(
-            f"{source} is not a file; the format of {file} is detected automatically, so write "
+            f"{source} is not a file; the format of {file} is detected automatically, so just run "
             f"'fusion import {file} estate.yaml'"
         )
     if loads and str(file) == STANDARD_OUTPUT:
-        raise InvalidInput("--loads: traces are written beside the datacenter file; name a file")
+        raise InvalidInput(
+            "--loads: traces are written next to the datacenter file, so you must specify a file"
+        )
     from cluster.files.importers.importing import has_own_loads, import_export
 
     uses_own_loads = not loads and str(file) != STANDARD_OUTPUT and has_own_loads(source)
@@ -123,7 +126,7 @@ def import_estate(
     }
     for option, value in of_loads.items():
         if value is not None and not loads:
-            raise InvalidInput(f"{option}: there are no loads; add --loads FILE")
+            raise InvalidInput(f"{option}: requires --loads FILE")
     from cluster.files.importers.loads.files import LoadFiles
     from cluster.files.importers.rvtools.sheets import is_export
     from cluster.files.importers.trace_draft import draft, is_trace_set
@@ -131,10 +134,13 @@ def import_estate(
 
     if source.exists() and not is_export(source) and is_trace_set(source):
         if cluster:
-            raise InvalidInput("--cluster: traces have no clusters; leave it out")
+            raise InvalidInput("--cluster: traces don't contain clusters; remove this option")
         if table or replication:
             option = "--table" if table else "--replication"
-            raise InvalidInput(f"{option}: traces have no hosts; leave it out, and edit the file")
+            raise InvalidInput(
+                f"{option}: traces don't contain hosts; remove this option and edit the file "
+                "instead"
+            )
         if loads:
             raise _without_hosts(source, file)
         with _loads_recognised(source, file):
@@ -207,8 +213,8 @@ def _loads_recognised(source: Path, file: Path) -> Iterator[None]:
 
 def _without_hosts(source: Path, file: Path) -> InvalidInput:
     return InvalidInput(
-        f"{source} has loads and no hosts; import the inventory, and the loads with it: "
-        f"fusion import RVTools_export_all.xlsx {quote(str(file))} --loads {quote(str(source))}"
+        f"{source} contains loads but no hosts; import it together with the inventory: fusion "
+        f"import RVTools_export_all.xlsx {quote(str(file))} --loads {quote(str(source))}"
     )
 
 
@@ -296,7 +302,7 @@ def _sentences(imported: Imported) -> Iterator[str]:
     shared = imported.inventory.shared
     yield from (f"shared: {sentence}" for sentence in shared[:_MOST_SHARED])
     if len(shared) > _MOST_SHARED:
-        yield f"shared: {len(shared) - _MOST_SHARED:,} more, which comments in the file name"
+        yield f"shared: {len(shared) - _MOST_SHARED:,} more; see the comments in the file"
     yield from reduced(imported.exported, imported.inventory)
     yield from pools(imported.inventory)
     yield from host_vms(imported.inventory)
@@ -307,15 +313,15 @@ def _sentences(imported: Imported) -> Iterator[str]:
     )
     count = sum(map(len, imported.renamed.values()))
     if count:
-        yield f"names changed: {count}; comments in the file give the original names"
+        yield f"names changed: {count}; see the comments in the file for the originals"
 
 
 def _assumed(decisive: Sequence[str], total: int) -> Iterator[str]:
     """Yield the assumptions that can reverse an answer, and the number of the others."""
     yield from (f"assumed: {sentence}" for sentence in decisive)
     if others := total - len(decisive):
-        noun = "further detail" if decisive else "detail"
-        yield f"assumed: {format_count(others, noun)}; comments in the file and --json list all"
+        noun = "more detail" if decisive else "detail"
+        yield f"assumed: {format_count(others, noun)}; see the comments in the file, or use --json"
 
 
 def _summary(inventory: Inventory) -> str:
@@ -324,8 +330,7 @@ def _summary(inventory: Inventory) -> str:
     found = totals(inventory)
     return (
         f"{format_count(found['hosts'], 'host')} in {format_count(found['clusters'], 'cluster')}, "
-        f"{format_count(found['vms'], 'VM')} ({found['running']} running) "
-        f"with {found['vcpus']} vCPUs, "
-        f"{format_size(found['memory_bytes'])} of memory and {format_size(found['disk_bytes'])} "
-        "of disks"
+        f"{format_count(found['vms'], 'VM')} ({found['running']} running) with {found['vcpus']} "
+        f"vCPUs, {format_size(found['memory_bytes'])} of memory and "
+        f"{format_size(found['disk_bytes'])} of disk space"
     )

@@ -26,7 +26,7 @@ from fusion.unknowns.sentences import unknown_sentences
 from fusion.unknowns.spec import UnknownKind
 from fusion.unknowns.uncounted_memory import MeasuredRoom
 
-_NOTHING = "every running VM has HA, and each cluster has room for the failure of a host"
+_NOTHING = "every running VM has HA, and every cluster has the capacity to survive a host failure"
 
 _BEST_CASES = (UnknownKind.HA, UnknownKind.HOST_MEMORY, UnknownKind.STORAGE_MEMORY)
 
@@ -54,7 +54,7 @@ def findings_of(text: str, folder: Path) -> Findings:
         return _examined(text, folder)
     except InvalidInput as mistakes:  # the file is written, and its owner can correct it
         first = str(mistakes).partition("\n")[0]
-        return Findings((f"the file needs a correction: {first}",), can_be_surveyed=False)
+        return Findings((f"the file needs fixing: {first}",), can_be_surveyed=False)
 
 
 def _examined(text: str, folder: Path) -> Findings:
@@ -63,7 +63,7 @@ def _examined(text: str, folder: Path) -> Findings:
     checked = check_file(NO_FILE, datasets=folder, keys=tree)
     datacenter = checked.expand()
     if not any(vm.start for vm in datacenter.vms):
-        return Findings(("no VM is running",), can_be_surveyed=False)
+        return Findings(("no VMs are running",), can_be_surveyed=False)
     estate = estate_of_file(checked, datacenter)
     overview = overview_of(checked, estate, basis_of(estate).until_s)
     without_room = room.vms_without_room(datacenter)

@@ -30,7 +30,7 @@ def next_sentence(file: Path, command: str, cost: str = "") -> str:
     """Return the last line of an import, with ``command``, and any ``cost`` as a shell comment."""
     text = f"{command}  # {cost}" if cost else command
     if str(file) == STANDARD_OUTPUT:
-        return f"next, with the output saved as {_SAVED}: {text}"
+        return f"next, after saving the output as {_SAVED}: {text}"
     return f"next: {text}"
 
 

@@ -30,7 +30,7 @@ def showing_advance(console: Console, duration_s: float) -> Iterator[Callable[[T
         nonlocal began_s, line_s
         began_s = status.now_s if began_s is None else began_s
         passed_s = status.now_s - began_s
-        text = f"{format_duration(round(passed_s))} of {format_duration(duration_s)} have passed"
+        text = f"{format_duration(round(passed_s))} of {format_duration(duration_s)} elapsed"
         bar.update(task, completed=passed_s, description=text)
         if not watched(console) and time.monotonic() - line_s >= LINE_INTERVAL_S:
             line_s = time.monotonic()

@@ -19,9 +19,9 @@ from fusion.units import format_duration
 def resume_arguments(*, resume: bool, state: str | None) -> list[str]:
     """Return the launcher's arguments for these options. Raises ``InvalidInput``."""
     if state is not None and not resume:
-        raise InvalidInput("--state names the state to resume; add --resume")
+        raise InvalidInput("--state requires --resume")
     if state == "":
-        raise InvalidInput("--state: name a state of 'fusion state list', or its folder")
+        raise InvalidInput("--state: specify a state from 'fusion state list', or its folder")
     return [f"--resume={state or ''}"] if resume else []
 
 
@@ -56,6 +56,7 @@ def _name_crashed_run(run: RunState) -> None:
         return
     command = shell.join(["fusion", "up", run.datacenter, "--resume", "--state", str(former)])
     output.warning(
-        f"the last run of {run.datacenter} was not shut down, and this launch starts from the "
-        f"file; to resume that run instead: fusion down -d {run.datacenter}; {command}"
+        f"the last run of {run.datacenter} wasn't shut down cleanly, and this launch starts "
+        f"over from the file; to resume that run instead: fusion down -d {run.datacenter}; "
+        f"{command}"
     )

@@ -40,7 +40,7 @@ async def shutting_down(
                 with suppress(asyncio.CancelledError):
                     await counting
     console.print(
-        f"all processes have ended ({time.monotonic() - began_s:.1f} s)",
+        f"all processes stopped in {time.monotonic() - began_s:.1f} s",
         markup=False,
         highlight=False,
     )

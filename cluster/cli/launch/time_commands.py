@@ -25,7 +25,7 @@ TimeChange = Callable[[TimeControl], Coroutine[Any, Any, TimeStatus]]
 
 @time_commands.callback()
 def show(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show, pause, speed up or advance the emulated time."""
+    """Show, pause, speed up or advance emulated time."""
     context.obj = datacenter, json
     if context.invoked_subcommand is None:
         run = find_living(datacenter)
@@ -34,13 +34,13 @@ def show(context: typer.Context, datacenter: DatacenterName = None, json: Json =
 
 @time_commands.command()
 def pause(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Pause the emulated time. Commands that only read still work."""
+    """Pause emulated time. Read-only commands still work."""
     _change(context, datacenter, json, TimeControl.pause)
 
 
 @time_commands.command()
 def resume(context: typer.Context, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Resume the emulated time after a pause."""
+    """Resume emulated time after a pause."""
     _change(context, datacenter, json, TimeControl.resume)
 
 
@@ -53,9 +53,9 @@ def speed(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Set the speed of the emulated time.
+    """Set the speed of emulated time.
 
-    The speed is an upper limit: time passes more slowly while this machine cannot keep up.
+    The speed is an upper limit: time runs slower if this machine can't keep up.
     """
     check_new_speed(factor)
     _change(context, datacenter, json, lambda control: control.set_speed(factor))
@@ -74,10 +74,10 @@ def advance(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Fast-forward the emulated time, even while it is paused.
+    """Fast-forward emulated time, even while it is paused.
 
-    Ctrl-C stops at the time reached. This works only for a datacenter launched with 'fusion up
-    --world simulated'.
+    Press Ctrl-C to stop early. This only works for a datacenter launched with 'fusion up --world
+    simulated'.
     """
     from cluster.cli.launch.advance_display import showing_advance
 

@@ -30,15 +30,15 @@ def docs(
         list[str] | None,
         typer.Argument(
             metavar="[PAGE | WORDS...]",
-            help="Page, such as network or network#captures; or words to search for.",
+            help="Page to show, such as network or network#captures, or words to search for.",
         ),
     ] = None,
     json: Json = False,
 ) -> None:
-    """Show a page of the manual, search the manual, or list all its pages.
+    """Read or search the manual, or list its pages.
 
-    Words that are not the name of a page are searched for, and the best pages are listed. They can
-    be a whole question, with or without quotes.
+    Anything that isn't a page name is treated as a search, and the best matches are listed. You can
+    type a whole question, with or without quotes.
     """
     from cluster.cli.manual import pages
 
@@ -75,8 +75,8 @@ def _list_pages(json: bool) -> None:
         _print_list((f"  {each.page}", each.content) for each in listed)
         print()
     _print_hint(
-        "Show a page with 'fusion docs PAGE', or search with 'fusion docs WORDS'. "
-        "'fusion example' has files to begin with."
+        "Show a page with 'fusion docs PAGE', or search with 'fusion docs WORDS'. For starter "
+        "files, see 'fusion example'."
     )
 
 
@@ -101,7 +101,9 @@ def _search(question: str, json: bool) -> None:
         close = get_close_matches(question.lower(), pages.pages(), n=1, cutoff=0.75)
         raise pages.no_page(question, " ".join(close or filter(None, unknown.values())))
     for word, meant in unknown.items():
-        output.note(f"No page has the word {word!r}{f'; did you mean {meant}?' if meant else '.'}")
+        output.note(
+            f"No page contains the word {word!r}{f'; did you mean {meant}?' if meant else '.'}"
+        )
     if json:
         output.document({"search": question, "results": [asdict(hit) for hit in hits]})
         return
@@ -125,19 +127,21 @@ def example(
         Path, typer.Argument(metavar="[FOLDER]", help="Destination; default: the current folder.")
     ] = Path(),
     everything: Annotated[
-        bool, typer.Option("--all", help="Also list the stress tests of the emulator itself.")
+        bool, typer.Option("--all", help="Also list the emulator's own stress tests.")
     ] = False,
     json: Json = False,
 ) -> None:
-    """List the examples, or copy one: a datacenter file, an export, an experiment or a program.
+    """List or copy examples: datacenter files, exports, experiments and programs.
 
-    A YAML file is copied with its JSON Schema, so that editors can complete and check it.
+    YAML files are copied with their JSON Schema, for completion and validation in your editor.
     """
     from cluster.cli.manual import examples
 
     if name is not None:
         if everything:
-            raise InvalidInput("--all is for the list of examples; leave out --all or the name")
+            raise InvalidInput(
+                "--all only applies when listing examples; remove either --all or the name"
+            )
         written, notes = examples.copy(examples.find(name), folder)
         if json:
             output.document({"file": str(written)})
@@ -156,7 +160,7 @@ def example(
         print(f"{heading}:")
         _print_list((f"  {each.name}", each.summary) for each in shown if each.kind == kind)
         print()
-    more = "" if everything else f" --all lists {len(found) - len(shown)} stress tests too."
+    more = "" if everything else f" Use --all to include {len(found) - len(shown)} stress tests."
     print(f"Copy one with 'fusion example NAME'.{more}")
 
 

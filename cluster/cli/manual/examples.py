@@ -39,7 +39,9 @@ _FIRST = (
     *("demo", "best_fit.py", "peaks.py"),
 )
 #: Summaries of the examples in JSON, which has no comments.
-_SUMMARIES = {"pve.json": "An invented export of Proxmox VE with three nodes, for 'fusion import'."}
+_SUMMARIES = {
+    "pve.json": "A sample export from a three-node Proxmox VE cluster, for 'fusion import'."
+}
 _STRESS_TEST = "Stress test"
 
 
@@ -114,8 +116,8 @@ def find(name: str) -> Example:
         if written in (example.file.name, example.file.stem):
             return example
     close = closest(name, [each.name for each in found])
-    hint = f"did you mean {close}?" if close else "'fusion example' lists all"
-    raise NotFound(f"there is no example {name!r}; {hint}")
+    hint = f"did you mean {close}?" if close else "'fusion example' lists all examples"
+    raise NotFound(f"example {name!r} not found; {hint}")
 
 
 def copy(example: Example, folder: Path) -> tuple[Path, list[str]]:
@@ -127,7 +129,7 @@ def copy(example: Example, folder: Path) -> tuple[Path, list[str]]:
 
     target, text = folder / example.file.name, example.text
     if target.exists() or target.is_symlink():
-        raise Refused(f"{target} exists already, and is kept; name another folder")
+        raise Refused(f"{target} already exists and was not overwritten; choose another folder")
     folder.mkdir(parents=True, exist_ok=True)
     notes = [
         _write_beside(
@@ -151,5 +153,5 @@ def _write_beside(path: Path, content: bytes, purpose: str) -> str:
     except FileExistsError:
         if path.is_file() and path.read_bytes() == content:
             return ""
-        return f"{path} exists with other content, and is kept"
-    return f"{path} written too; {purpose}"
+        return f"{path} already exists with different content and was not overwritten"
+    return f"{path} also written; {purpose}"

@@ -19,7 +19,9 @@ async def forward_until_interrupted(
     async with connect(datacenter) as client:
         active, revision = await active_alarms(client)
         for receiver in receivers:
-            output.note(f"Forwarding the alarms of {client.name} to {receiver.name}; Ctrl-C stops.")
+            output.note(
+                f"Forwarding alarms from {client.name} to {receiver.name}; press Ctrl-C to stop."
+            )
         await deliver(
             client.name,
             lambda: follow_alarms(client, active, revision),

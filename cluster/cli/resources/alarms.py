@@ -33,7 +33,7 @@ Serials = Annotated[
         metavar="SERIAL...",
         min=0,
         max=MOST_64,
-        help="Serial numbers of alarms, from 'fusion alarm list'.",
+        help="Alarm serial numbers, from 'fusion alarm list'.",
     ),
 ]
 Levels = Annotated[
@@ -50,19 +50,19 @@ All = Annotated[bool, typer.Option("--all", help="Apply to all active alarms.")]
 @alarms.command("list")
 def list_alarms(
     *,
-    everything: Annotated[
-        bool, typer.Option("--all", help="Include alarms that were cleared.")
-    ] = False,
+    everything: Annotated[bool, typer.Option("--all", help="Include cleared alarms.")] = False,
     levels: Levels = None,
     name: Annotated[
         str,
         typer.Option(
-            "--name", metavar="PATTERN", help="Only alarms whose name matches, such as 'host.*'."
+            "--name",
+            metavar="PATTERN",
+            help="Only alarms whose name matches this pattern, such as 'host.*'.",
         ),
     ] = "",
     of: Annotated[
         str,
-        typer.Option("--about", metavar="NAME", help="Only alarms about this VM, host or cluster."),
+        typer.Option("--about", metavar="NAME", help="Only alarms for this VM, host or cluster."),
     ] = "",
     last: Annotated[
         int,
@@ -77,7 +77,7 @@ def list_alarms(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the active alarms, newest first."""
+    """List active alarms, newest first."""
     found = ask(
         datacenter,
         lambda client: operations.list_alarms(
@@ -88,11 +88,11 @@ def list_alarms(
         output.document(found)
         return
     rows, total = found["alarms"], found["total"]
-    such = "such " if levels or name or of else ""
-    empty = f"There were no {such}alarms." if everything else f"No {such}alarm is active."
+    such = "matching " if levels or name or of else ""
+    empty = f"No {such}alarms have been raised." if everything else f"No {such}active alarms."
     tables.show(output.console(), alarm_columns(rows), empty)
     if total > len(rows):
-        output.note(f"{total - len(rows)} older alarms are not shown; --last 0 shows all")
+        output.note(f"{total - len(rows)} older alarms not shown; use --last 0 to show all")
 
 
 @alarms.command("show")
@@ -134,7 +134,7 @@ def _add_order(name: str, done: str, change: _Change, summary: str) -> None:
         for row in rows:
             output.sentence(f"{row['serial']} {row['name']} {about(row)}: {done}")
         if not rows:
-            print("No alarm is active.")
+            print("No active alarms.")
 
 
 _add_order(
@@ -155,8 +155,8 @@ _Limit = Annotated[
     str | None,
     typer.Option(
         metavar="PERCENT",
-        help="Usage in per cent above which the alarm has this severity; 'none' turns the "
-        "severity off.",
+        help="Usage percentage that triggers this severity when exceeded; 'none' disables the "
+        "severity.",
     ),
 ]
 
@@ -178,14 +178,14 @@ def threshold(
         str | None,
         typer.Option(
             metavar="PERCENT",
-            help="Hysteresis: a severity ends when usage is this many per cent below its "
+            help="Hysteresis: a severity clears once usage is this many percent below its "
             "threshold; at most 10.",
         ),
     ] = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the thresholds of usage alarms, or change the thresholds of one alarm."""
+    """Show usage alarm thresholds, or change them for one alarm."""
     limits = {"critical": critical, "major": major, "minor": minor, "warning": warning}
     rows = ask(datacenter, lambda it: operations.thresholds(it, name, **limits, offset=offset))
     if json:
@@ -218,7 +218,7 @@ def forward_alarms(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Forward active alarms and all changes to webhooks and syslog servers, until Ctrl-C."""
+    """Forward active alarms and later changes to webhooks and syslog servers until Ctrl-C."""
     from cluster.api.operations.alarm_forwarding import receivers_of
     from cluster.cli.resources.alarm_forwarding import forward_until_interrupted
 
@@ -232,10 +232,10 @@ def _facts(row: Row) -> dict[str, str]:
         "Alarm": f"{row['serial']} {row['name']} ({row['number']})",
         "Meaning": row["meaning"],
         "Level": row["level"],
-        "About": about(row),
+        "Object": about(row),
         "Status": status(row),
         "Message": plain(row["message"]),
-        "Raised": f"{tables.clock(row['raised_s'])} after the launch",
+        "Raised": f"{tables.clock(row['raised_s'])} after launch",
     }
     if row["times"] > 1:
         facts["Repeated"] = f"{row['times']} times, last at {tables.clock(row['updated_s'])}"

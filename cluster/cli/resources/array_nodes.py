@@ -20,13 +20,13 @@ ArrayName = Annotated[
 ]
 
 array_nodes = typer.Typer(
-    help="Show and switch over storage arrays that have a standby node.", no_args_is_help=True
+    help="Show or switch over storage arrays that have a standby node.", no_args_is_help=True
 )
 
 
 @array_nodes.command("status")
 def status(name: ArrayName = None, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the active node, the standby with its replication lag, and the last switchover."""
+    """Show the active and standby nodes, replication lag and last switchover."""
     found = ask_parties(find_living(datacenter), lambda it: array_status(it, name))
     pair_nodes.show_state(found, json=json)
 

@@ -34,7 +34,7 @@ Cluster = Annotated[
 
 @balancing.command("show")
 def show(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the load of each host, migrations in progress, and the result of the last DRS run."""
+    """Show host loads, migrations in progress, and the result of the last DRS run."""
     found = ask(datacenter, lambda client: operations.balance(client, cluster))
     if json:
         output.document({"clusters": found})
@@ -52,7 +52,7 @@ def show(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = 
 def recommendations(
     cluster: InCluster = "", datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """List the open DRS recommendations, with their reasons, benefits and costs."""
+    """List open DRS recommendations with their reasons, benefits and costs."""
     found = ask(datacenter, lambda it: operations.recommendations(it, cluster, open_only=True))
     _list(found, json, "There are no open recommendations", datacenter, cluster)
 
@@ -83,7 +83,9 @@ def apply(
     *,
     numbers: Annotated[
         list[int] | None,
-        typer.Argument(metavar="[NUMBER...]", help="Numbers from 'fusion drs recommendations'."),
+        typer.Argument(
+            metavar="[NUMBER...]", help="Recommendation numbers, from 'fusion drs recommendations'."
+        ),
     ] = None,
     every: Annotated[bool, typer.Option("--all", help="Apply all open recommendations.")] = False,
     cluster: InCluster = "",
@@ -91,7 +93,7 @@ def apply(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Apply DRS recommendations and their prerequisites, and wait until they are done."""
+    """Apply DRS recommendations and their prerequisites, and wait for them to finish."""
     found = ask(
         datacenter,
         lambda client: operations.apply(
@@ -121,14 +123,14 @@ def configure(
     ] = "",
     automation: Annotated[
         str | None,
-        typer.Option(metavar="MODE", help="Automation level of DRS: off, manual or automatic."),
+        typer.Option(metavar="MODE", help="DRS automation level: off, manual or automatic."),
     ] = None,
     criterion: Annotated[
         str | None,
         typer.Option(
             metavar="LOAD",
-            help="Load to balance: cpu, memory, both, or configured (the vCPUs and memory of the "
-            "VMs).",
+            help="Load to balance: cpu, memory, both, or configured (the VMs' configured vCPUs "
+            "and memory).",
         ),
     ] = None,
     aggressiveness: Annotated[
@@ -136,24 +138,25 @@ def configure(
         typer.Option(
             metavar="LEVEL",
             help="Migration threshold: 0 (off), 1 (only enforce rules), 3, 5, 7 or 9 (most "
-            "aggressive). 8-18=1 sets it for some hours of the day. Can be repeated.",
+            "aggressive). Use 8-18=1 to set it for certain hours of the day. Can be repeated.",
         ),
     ] = None,
     interval: Annotated[
-        str | None, typer.Option(metavar="TIME", help="Time between two DRS runs, such as 10m.")
+        str | None, typer.Option(metavar="TIME", help="Time between DRS runs, such as 10m.")
     ] = None,
     exception: Annotated[
         list[str] | None,
         typer.Option(
             metavar="VMS=MODE",
-            help="Automation level for some VMs, such as 'db-*=manual'; can be repeated. Replaces "
-            "all existing exceptions; 'none' removes them.",
+            help="Automation level for specific VMs, such as 'db-*=manual'; can be repeated. "
+            "Replaces all existing overrides; 'none' removes them.",
         ),
     ] = None,
     power: Annotated[
         str | None,
         typer.Option(
-            metavar="MODE", help="Automation level of power management: off, manual or automatic."
+            metavar="MODE",
+            help="Power management (DPM) automation level: off, manual or automatic.",
         ),
     ] = None,
     power_aggressiveness: Annotated[
@@ -162,12 +165,14 @@ def configure(
     ] = None,
     least_hosts: Annotated[
         int | None,
-        typer.Option(metavar="N", help="Minimum number of hosts that power management leaves on."),
+        typer.Option(
+            metavar="N", help="Minimum number of hosts that power management keeps powered on."
+        ),
     ] = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Change the DRS and power management (DPM) settings of a cluster."""
+    """Change a cluster's DRS and power management (DPM) settings."""
     changed = ask(
         datacenter,
         lambda client: operations.configure(
@@ -196,17 +201,18 @@ def _facts(row: Row) -> dict[str, str]:
     settings = row["drs"]
     facts = {
         "cluster": row["cluster"],
-        "DRS": f"{settings['automation']}, by {settings['criterion']}, level {row['level']} now",
-        "power management": _power_phrase(row),
+        "DRS": f"{settings['automation']}, criterion {settings['criterion']}, current level "
+        f"{row['level']}",
+        "DPM": _power_phrase(row),
         "mean load": format_percent(row["mean"]),
-        "deviation": f"{_points(row['deviation'])}, at most {_points(row['furthest'])}",
+        "deviation": f"{_points(row['deviation'])}; furthest host: {_points(row['furthest'])}",
     }
     if why_off := _why_off(row):
         facts["note"] = why_off
     if row["planned_s"] is not None and row["result"] != why_off:
-        facts["last plan"] = f"{tables.clock(row['planned_s'])}: {row['result'] or ''}"
+        facts["last run"] = f"{tables.clock(row['planned_s'])}: {row['result'] or ''}"
     if row["next_s"] is not None:
-        facts["next plan"] = tables.clock(row["next_s"])
+        facts["next run"] = tables.clock(row["next_s"])
     if row["migrations"]:
         facts["migrations"] = _some(row["migrations"])
     for each in row["rules"]:
@@ -218,7 +224,7 @@ def _power_phrase(row: Row) -> str:
     automation = row["power_management"]["automation"]
     if automation == Automation.OFF:
         return f"off; turn it on with 'fusion drs set {row['cluster']} --power automatic'"
-    return f"{automation}, level {row['power_level']} now"
+    return f"{automation}, current level {row['power_level']}"
 
 
 def _some(tasks: Sequence[str]) -> str:
@@ -234,7 +240,7 @@ def _host_columns(cluster: Row) -> list[Column]:
         Column("HOST", [host["host"] for host in hosts]),
         Column("STATE", [_state(host) for host in hosts], coloured=True),
         Column("LOAD", [format_percent(host["load"]) for host in hosts], right=True),
-        Column("FROM MEAN", [f"{100 * each:+.0f}" for each in away], right=True, dispensable=1),
+        Column("VS MEAN", [f"{100 * each:+.0f}" for each in away], right=True, dispensable=1),
         Column("CPU", [format_percent(host["cpu"]) for host in hosts], right=True, dispensable=2),
         Column(
             "MEMORY", [format_percent(host["memory"]) for host in hosts], right=True, dispensable=3
@@ -278,7 +284,7 @@ def _last_and_next_run(row: Row) -> str:
     if row["planned_s"] is not None:
         last = f"last run at {tables.clock(row['planned_s'])}: {row['result'] or ''}"
     due = "" if row["next_s"] is None else f"; next run at {tables.clock(row['next_s'])}"
-    return f"{last}{due}; 'fusion drs run' runs it now"
+    return f"{last}{due}; use 'fusion drs run' to run it now"
 
 
 def _columns(rows: Sequence[Row]) -> list[Column]:

@@ -41,7 +41,7 @@ def list_clients(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the clients with their response times and their longest gap without a response."""
+    """List clients with their response times and longest gap without a response."""
     rows = ask_parties(
         find_living(datacenter), lambda it: operations.list_clients(it, verify=verify)
     )
@@ -63,15 +63,15 @@ def _warn_of_losses(row: Row) -> None:
     server = f"{'guest cluster' if 'guest_cluster' in row else 'VM'} {row['vm']}"
     if "memory_only" in row:
         output.warning(
-            f"the array of {server} did not answer, so the entries of client {row['name']} were "
-            "compared with the guest's memory only"
+            f"the array for {server} did not respond, so client {row['name']}'s entries were only "
+            "checked against guest memory"
         )
     if row["lost"] is None:
         output.warning(f"the entries that client {row['name']} wrote to {server} could not be read")
     elif row["lost_durable"]:
         output.warning(
-            f"{server} has lost {row['lost_durable']} entries of client {row['name']} that "
-            "it had acknowledged as written to disk"
+            f"{server} lost {row['lost_durable']} entries from client {row['name']} after "
+            "acknowledging them as written to disk"
         )
 
 

@@ -25,7 +25,7 @@ Datastore = Annotated[str, typer.Argument(metavar="DATASTORE", help="Name of the
 Devices = Annotated[
     list[str] | None,
     typer.Option(
-        "--device", metavar="DEVICE", help="Free device (LUN) of the array to use; can be repeated."
+        "--device", metavar="DEVICE", help="Free array device (LUN) to use; can be repeated."
     ),
 ]
 To = Annotated[
@@ -40,7 +40,7 @@ To = Annotated[
 
 @datastores.command("list")
 def list_datastores(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the datastores with their space, and pools with their condition and rebuild."""
+    """List datastores with their space usage, and pools with their health and rebuild status."""
     rows = ask(datacenter, operations.list_datastores)
     if json:
         output.document({"datastores": rows})
@@ -53,7 +53,7 @@ def list_datastores(datacenter: DatacenterName = None, json: Json = False) -> No
 
 @datastores.command("devices")
 def list_devices(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the devices (LUNs) of the arrays, and the datastores that use them."""
+    """List array devices (LUNs) and the datastores that use them."""
     rows = ask(datacenter, operations.list_devices)
     if json:
         output.document({"devices": rows})
@@ -64,7 +64,9 @@ def list_devices(datacenter: DatacenterName = None, json: Json = False) -> None:
         Column("SIZE", [format_size(row["size_bytes"]) for row in rows], right=True),
         Column("DATASTORE", [row["datastore"] or "(free)" for row in rows]),
     ]
-    none = "The datacenter file lists no devices; datastores are created and expanded with --size."
+    none = (
+        "The datacenter file doesn't list any devices; use --size to create and expand datastores."
+    )
     tables.show(output.console(), columns, none)
 
 
@@ -76,16 +78,20 @@ def create_datastore(
     devices: Devices = None,
     size: Annotated[
         str,
-        typer.Option("--size", help="Capacity, such as 2TiB; instead of --device.", metavar="SIZE"),
+        typer.Option(
+            "--size", help="Capacity, such as 2TiB; an alternative to --device.", metavar="SIZE"
+        ),
     ] = "",
     array: Annotated[
         str,
         typer.Option(
-            "--array", help="Storage array; needed only if several are possible.", metavar="ARRAY"
+            "--array",
+            help="Storage array; needed only if there is more than one candidate.",
+            metavar="ARRAY",
         ),
     ] = "",
 ) -> None:
-    """Create a datastore on free devices of one array."""
+    """Create a datastore from free devices on one array."""
     space = operations.space_of(devices or [], size or None)
     order = partial(operations.create_datastore, space=space, array=array)
     submit_timed("datastore", [name], order, "created in", options)
@@ -101,12 +107,12 @@ def expand_datastore(
         str,
         typer.Option(
             "--size",
-            help="New capacity, such as 3TiB; the last device of the datastore grows.",
+            help="New capacity, such as 3TiB; this grows the datastore's last device.",
             metavar="SIZE",
         ),
     ] = "",
 ) -> None:
-    """Expand a datastore while it is in use; VMs that were waiting for space continue."""
+    """Expand a datastore while it is in use; VMs that were waiting for space resume."""
     space = operations.space_of(devices or [], size or None)
     order = partial(operations.expand_datastore, space=space)
     submit_timed("datastore", [name], order, "expanded in", options)
@@ -119,12 +125,12 @@ def evacuate_datastore(
     options: SubmitOptions,
     to: To = None,
 ) -> None:
-    """Move all volumes off a datastore while their VMs run, and allow no new ones.
+    """Move all volumes off a datastore without stopping their VMs, and block new volumes.
 
-    This is maintenance mode for a datastore; 'fusion datastore reopen' ends it.
+    This is maintenance mode for a datastore; use 'fusion datastore reopen' to exit it.
     """
     order = partial(operations.evacuate_datastore, to=to or ())
-    submit_timed("datastore", [name], order, "emptied in", options)
+    submit_timed("datastore", [name], order, "evacuated in", options)
 
 
 @datastores.command("reopen")
@@ -137,7 +143,7 @@ def reopen_datastore(name: Datastore, options: SubmitOptions) -> None:
 @datastores.command("delete")
 @submits_tasks
 def delete_datastore(name: Datastore, options: SubmitOptions) -> None:
-    """Delete an empty datastore; its devices become free."""
+    """Delete an empty datastore and release its devices."""
     submit_timed("datastore", [name], operations.delete_datastore, "deleted in", options)
 
 
@@ -156,7 +162,9 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
         devices = [",".join(row["devices"]) or "-" for row in rows]
         columns.append(Column("DEVICES", devices, dispensable=1))
     if not all(row["admits_volumes"] for row in rows):
-        columns.append(Column("ADMITS", ["yes" if row["admits_volumes"] else "no" for row in rows]))
+        columns.append(
+            Column("NEW VOLUMES", ["yes" if row["admits_volumes"] else "no" for row in rows])
+        )
     return columns
 
 

@@ -19,7 +19,7 @@ def events(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the event log of the datacenter, oldest first."""
+    """Show the datacenter's event log, oldest first."""
     asyncio.run(_show(follow, last, datacenter, json))
 
 

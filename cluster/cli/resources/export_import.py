@@ -36,7 +36,9 @@ Mappings = list[str] | None
 
 def _mapping(option: str, noun: str) -> typer.models.OptionInfo:
     """Return an option that replaces names in the file."""
-    text = f"{noun} to use: NAME replaces all in the file, OLD=NAME only one; can be repeated."
+    text = (
+        f"{noun} to use: NAME replaces all those in the file, OLD=NAME just one; can be repeated."
+    )
     made: typer.models.OptionInfo = typer.Option(option, metavar="[OLD=]NAME", help=text)
     return made
 
@@ -59,7 +61,8 @@ def export_vm(
     """Export a VM and its disks to a file; the VM keeps running."""
     if json and str(file) == STANDARD_OUTPUT:
         raise InvalidInput(
-            "--json: the VM is exported to standard output; leave out --json, or name a file"
+            "--json: can't be used when exporting to standard output; remove --json, or specify a "
+            "file"
         )
     with whole_file(file, force=force) as stream:
         facts = asyncio.run(_export(vm, memory, stream, datacenter))
@@ -106,11 +109,11 @@ def import_vm(
         str | None,
         typer.Option(
             metavar="HOST",
-            help=f"For a VM that is pinned to a host: its new host, or '{ANY_HOST}'.",
+            help=f"New host for a VM that is pinned to a host, or '{ANY_HOST}'.",
         ),
     ] = None,
     new_addresses: Annotated[
-        bool, typer.Option("--new-addresses", help="Give the network cards (NICs) new addresses.")
+        bool, typer.Option("--new-addresses", help="Assign new addresses to the NICs.")
     ] = False,
     start: Annotated[bool, typer.Option("--start", help="Also start or wake the VM.")] = False,
     datacenter: DatacenterName = None,
@@ -118,8 +121,8 @@ def import_vm(
 ) -> None:
     """Import a VM from an exported file.
 
-    If the file includes memory, the new VM is hibernated, and continues where it was when you wake
-    it.
+    If the file includes memory, the VM is imported in the hibernated state, and resumes where it
+    left off when you wake it.
     """
     settings = operations.import_settings(
         name,

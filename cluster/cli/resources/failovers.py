@@ -21,7 +21,7 @@ from fusion.base.names import format_names
 from fusion.health.accounts.words import causes_of_outages
 from fusion.units import format_duration
 
-failovers = typer.Typer(help="List HA restarts and FT takeovers of VMs.", no_args_is_help=True)
+failovers = typer.Typer(help="List HA restarts and FT takeovers.", no_args_is_help=True)
 
 HOSTS_NAMED = 5
 
@@ -35,11 +35,11 @@ def _group() -> None:
 def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List FT takeovers and HA restarts, oldest first, with their downtime.
 
-    In an FT takeover, the standby continues the VM without a reboot. PAUSED is the time from the
-    primary's last message until then.
+    In an FT takeover, the VM keeps running on its standby without a reboot. PAUSED is the time from
+    the primary's last message to the takeover.
 
-    In an HA restart, the VM boots on another host. GAP is the time in which a client of the VM got
-    no response. DOWN is the time in which the guest didn't work. WHY breaks down that outage.
+    In an HA restart, the VM boots on another host. GAP is how long a client of the VM went without
+    a response. DOWN is how long the guest was down. WHY breaks down that outage.
     """
 
     async def question(client: RemoteConnection) -> tuple[operations.FailoverList, list[vrm.Host]]:
@@ -49,13 +49,13 @@ def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> Non
     found, hosts = ask(datacenter, question)
     rows, takeovers = found.rows, found.takeovers
     if found.silence is not None:
-        output.warning(f"{found.silence}; the gaps of clients are unknown")
+        output.warning(f"{found.silence}; client gaps are unknown")
     if json:
         output.document({"failovers": rows, "takeovers": takeovers})
     else:
         accounts, console = ask(datacenter, read_accounts), output.console()
         if takeovers:
-            console.print("FT takeovers: the standby continued the VM, without a reboot")
+            console.print("FT takeovers: the standby took over without a reboot")
             tables.show(console, _takeover_columns(takeovers), "")
             console.print()
         if takeovers and rows:
@@ -67,7 +67,7 @@ def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> Non
     output.note_kept("takeovers", len(takeovers))
     if since_s := found.gaps_unknown_until_s:
         output.warning(
-            f"some gaps of clients in the first {format_duration(since_s)} are no longer kept"
+            f"some client gaps from the first {format_duration(since_s)} are no longer on record"
         )
 
 
@@ -77,7 +77,9 @@ def explain_none(what: str, hosts: Sequence[vrm.Host]) -> str:
     dead = [name for name, state in states.items() if state == common.HOST_STATE_FAULTY]
     isolated = [name for name, state in states.items() if state == common.HOST_STATE_ISOLATED]
     silent = [name for name in operations.silent_hosts(hosts) if name not in (*dead, *isolated)]
-    sentences = [f"There are no {what} yet." if silent or isolated else f"There were no {what}."]
+    sentences = [
+        f"There are no {what} yet." if silent or isolated else f"There have been no {what}."
+    ]
     if silent:
         sentences.append(f"{_hosts_are(silent)} not responding, but not yet declared dead.")
     if isolated:

@@ -24,10 +24,10 @@ fault_tolerance = typer.Typer(
 
 @fault_tolerance.command("list")
 def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the fault-tolerant VMs with their standbys and their overhead.
+    """List fault-tolerant VMs with their standbys and overhead.
 
-    INTERVAL is the time between checkpoints, and PAUSE the guest's pause for each. DELAY is added
-    to its responses. OVERHEAD is how much longer its work takes.
+    INTERVAL is the time between checkpoints, and PAUSE is how long each one pauses the guest. DELAY
+    is the latency added to the guest's responses. OVERHEAD is how much longer its work takes.
     """
     rows = ask(datacenter, operations.list_pairs)
     if json:
@@ -47,14 +47,16 @@ def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
     if any(row["reason"] for row in rows):
         columns.append(Column("REASON", [row["reason"] or "" for row in rows]))
     tables.show(
-        output.console(), columns, "No VM has fault tolerance; turn it on with 'fusion vm protect'."
+        output.console(),
+        columns,
+        "No VMs have fault tolerance; turn it on with 'fusion vm protect'.",
     )
 
 
 @fault_tolerance.command("switch")
 @submits_tasks
 def switch_vms(names: Vms, options: SubmitOptions) -> None:
-    """Switch VMs over to their standbys after a last checkpoint, to test a failover."""
+    """Test failover by switching VMs over to their standbys after a final checkpoint."""
     submit_timed("vm", names, operations.switch_vm, "switched over to its standby in", options)
 
 

@@ -16,13 +16,14 @@ from cluster.cli.terminal.file_hints import needs_key
 from cluster.cli.terminal.options import DatacenterName, Json
 
 guest_clusters = typer.Typer(
-    help="Guest failover clusters: VMs that serve from one shared volume.", no_args_is_help=True
+    help="Guest failover clusters: VMs that serve clients from a shared volume.",
+    no_args_is_help=True,
 )
 
 
 @guest_clusters.command("list")
 def list_guest_clusters(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the guest clusters with the roles of their members, and their takeovers."""
+    """List guest clusters with their member roles and takeovers."""
     rows = ask(datacenter, operations.list_guest_clusters)
     if json:
         output.document({"guest_clusters": rows})
@@ -39,7 +40,7 @@ def switch(
     to: Annotated[
         str,
         typer.Option(
-            "--to", metavar="VM", help="Standby member that takes over; default: the next one."
+            "--to", metavar="VM", help="Standby member to switch to; default: the next one."
         ),
     ] = "",
     datacenter: DatacenterName = None,

@@ -20,21 +20,23 @@ def show_black_box(
         str | None,
         typer.Option(
             metavar="DURATION",
-            help="Show only this much time before the end of the recording, such as 10s.",
+            help="Show only the last part of the recording, such as 10s.",
         ),
     ] = None,
     source: Annotated[
         Source | None,
-        typer.Option(help="Read only the copies kept in this place; default: the newest copy."),
+        typer.Option(
+            help="Read only the copies stored in this location; default: the newest copy."
+        ),
     ] = None,
     everything: Annotated[
         bool,
-        typer.Option("--all", help="Also show earlier failures and earlier boots of the host."),
+        typer.Option("--all", help="Also show the host's earlier failures and boots."),
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the flight recorder of a host: its last minute, and the minute before it last failed.
+    """Show a host's flight recorder: the last minute, and the minute before its last failure.
 
     This also works while the VRM is down.
 

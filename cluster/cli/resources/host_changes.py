@@ -33,7 +33,7 @@ def add(
     ] = "",
     like: Annotated[
         str,
-        typer.Option(metavar="HOST", help="Copy all settings that you do not give from this host."),
+        typer.Option(metavar="HOST", help="Copy any unspecified settings from this host."),
     ] = "",
     rack: Annotated[
         str | None, typer.Option(metavar="NAME", help="Rack that the host is in.")
@@ -43,7 +43,7 @@ def add(
         int | None, typer.Option(metavar="N", help="Number of cores per socket.")
     ] = None,
     mhz: Annotated[
-        str | None, typer.Option(metavar="SPEED", help="Clock speed of a core, such as 2.6GHz.")
+        str | None, typer.Option(metavar="SPEED", help="Core clock speed, such as 2.6GHz.")
     ] = None,
     memory: Annotated[
         str | None, typer.Option(metavar="SIZE", help="Memory size, such as 256GiB.")
@@ -58,7 +58,7 @@ def add(
     cpu_generation: Annotated[
         str | None,
         typer.Option(
-            metavar="NAME", help="CPU generation, which decides migration compatibility (EVC)."
+            metavar="NAME", help="CPU generation, which determines migration compatibility (EVC)."
         ),
     ] = None,
     boot: Annotated[
@@ -71,7 +71,7 @@ def add(
 ) -> None:
     """Add hosts to the running datacenter, and wait until they are in service.
 
-    By default, a new host gets the hardware of the first host in its cluster and rack.
+    By default, a new host gets the same hardware as the first host in its cluster and rack.
 
     Example: fusion host add cna-09 --like cna-01 --memory 512GiB
     """
@@ -95,7 +95,7 @@ def add(
 
 @submits_tasks
 def remove(names: Names, options: SubmitOptions) -> None:
-    """Remove hosts that are in maintenance mode, faulty or powered off from the datacenter.
+    """Remove hosts; they must be in maintenance mode, faulty or powered off.
 
     Example: fusion host remove cna-09
     """
@@ -124,5 +124,5 @@ async def _describe(done: str, _: RemoteConnection, outcome: SubmissionOutcome) 
         if task_status(task) == "succeeded":
             lines.append(f"{task.entity}: {done} after {took(task)}")
         elif task_status(task) not in ENDED:
-            lines.append(f"{task.entity}: {task.kind} continues as task {task.id}")
+            lines.append(f"{task.entity}: {task.kind} is running as task {task.id}")
     return lines

@@ -16,10 +16,10 @@ def crash(
     names: Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of the hosts.")],
     datacenter: DatacenterName = None,
 ) -> None:
-    """Crash hosts to test HA: cut their power, and leave the VRM to detect the failure.
+    """Crash hosts to test HA: cut their power and let the VRM detect the failure.
 
-    They stay off until 'fusion chaos heal' or 'fusion host on'. For a crash that is healed after a
-    set time, use 'fusion chaos inject host_crash'.
+    They stay off until you run 'fusion chaos heal' or 'fusion host on'. For a crash that is healed
+    after a set time, use 'fusion chaos inject host_crash'.
     """
     from cluster.api.operations.crashes import crash_host
     from cluster.api.operations.faults import check_hosts

@@ -23,7 +23,7 @@ def show_gpus(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the GPUs of hosts, the VMs that use them, and the share that each VM gets.
+    """Show host GPUs, the VMs using them, and each VM's share.
 
     Example: fusion host gpus cna-01
     """

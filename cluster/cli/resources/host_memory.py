@@ -31,7 +31,7 @@ def show_memory(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the memory of a host: usage, sharing, ballooning, swapping, and the slowdown of VMs.
+    """Show a host's memory: usage, sharing, ballooning, swapping and VM slowdown.
 
     Example: fusion host memory cna-01
     """
@@ -50,11 +50,11 @@ def _facts(found: Row) -> dict[str, str]:
     counts_used = found["counted_bytes"] < has
     of_vms = format_size(has)
     if counts_used:
-        of_vms += f", of which they use {format_size(found['counted_bytes'])}"
+        of_vms += f" ({format_size(found['counted_bytes'])} in use)"
     facts = {
         "Host": found["host"],
         "Memory in use": tables.share(found["used_bytes"], found["memory_bytes"], format_size),
-        "Memory of its VMs": f"{of_vms}, at most {format_size(found['promised_bytes'])}",
+        "VM memory": f"{of_vms}; limit {format_size(found['promised_bytes'])}",
     }
     if found["cloned_bytes"]:
         facts["Shared by clones"] = format_size(found["cloned_bytes"])
@@ -62,10 +62,10 @@ def _facts(found: Row) -> dict[str, str]:
         facts["Reserved for incoming VMs"] = format_size(found["expected_bytes"])
     if not found["mechanisms"]:
         off = f"off; {needs_key('memory_overcommit: true', 'the cluster')}"
-        return {**facts, "Overcommitment": "used memory counts" if counts_used else off}
+        return {**facts, "Overcommitment": "based on used memory" if counts_used else off}
     for each in found["mechanisms"]:
         at_s = each["since_s"] if each["active"] else None
-        since = "" if at_s is None else f", since {tables.clock(at_s)} after the launch"
+        since = "" if at_s is None else f", since {tables.clock(at_s)} after launch"
         taken = format_size(each["reclaimed_bytes"]) if each["reclaimed_bytes"] else "nothing"
         facts[_TITLES.get(each["name"], each["name"])] = taken + since
     return facts
@@ -83,7 +83,7 @@ def _columns(vms: list[Row]) -> list[Column]:
         Column("ZERO", sizes("shared_bytes"), right=True, dispensable=5),
         Column("BALLOON", sizes("ballooned_bytes"), right=True, dispensable=3),
         Column("SWAPPED", sizes("swapped_bytes"), right=True, dispensable=2),
-        Column("SLOWER", [_percent(vm["slower_share"]) for vm in vms], right=True),
+        Column("SLOWDOWN", [_percent(vm["slower_share"]) for vm in vms], right=True),
         Column("REASON", [_reason(vm) for vm in vms]),
     ]
 
@@ -97,5 +97,5 @@ def _reason(vm: Row) -> str:
     if vm["slower_share"] <= _LITTLE:
         return ""
     if vm["swap_reads_s"] > 0 and vm["waiting_share"] > vm["slower_share"] / 2:
-        return f"reads {vm['swap_reads_s']:.0f} swapped pages a second"
+        return f"swapping in {vm['swap_reads_s']:.0f} pages per second"
     return "ballooning has shrunk its caches"

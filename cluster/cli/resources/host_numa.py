@@ -25,7 +25,7 @@ def show_numa(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the NUMA nodes of a host, the nodes of each VM, and its remote memory accesses.
+    """Show a host's NUMA nodes, and each VM's placement and remote memory accesses.
 
     Example: fusion host numa cna-01
     """
@@ -41,7 +41,7 @@ def show_numa(
     tables.show(console, _node_columns(nodes), "")
     if not found["placement"]:
         advice = needs_key("host_numa: true", "the cluster")
-        output.sentence(f"VMs are not placed by NUMA node, because host_numa is off; {advice}.")
+        output.sentence(f"NUMA-aware VM placement is off; {advice}.")
     console.print()
     tables.show(console, _vm_columns(vms), "The host has no VMs.")
 
@@ -63,10 +63,10 @@ def _node_columns(nodes: list[Row]) -> list[Column]:
 def _vm_columns(vms: list[Row]) -> list[Column]:
     return [
         Column("VM", [vm["name"] for vm in vms]),
-        Column("VCPUS ON", [format_numbers(vm["vcpu_nodes"]) for vm in vms], right=True),
-        Column("MEMORY ON", [format_numbers(vm["memory_nodes"]) for vm in vms], right=True),
+        Column("VCPU NODES", [format_numbers(vm["vcpu_nodes"]) for vm in vms], right=True),
+        Column("MEMORY NODES", [format_numbers(vm["memory_nodes"]) for vm in vms], right=True),
         Column("REMOTE", [_percent(vm["remote_share"]) for vm in vms], right=True),
-        Column("SLOWER", [_percent(vm["slower_share"]) for vm in vms], right=True),
+        Column("SLOWDOWN", [_percent(vm["slower_share"]) for vm in vms], right=True),
         Column(
             "VIRTUAL NUMA", ["yes" if vm["virtual_nodes"] else "no" for vm in vms], dispensable=1
         ),

@@ -20,7 +20,7 @@ def show_processors(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show CPU contention on a host: the demand, usage and speed of each VM, slowest first.
+    """Show CPU contention on a host: each VM's demand, usage and speed, slowest first.
 
     Example: fusion host cpu cna-01
     """
@@ -32,8 +32,8 @@ def show_processors(
     tables.show(console, _columns(found["vms"]), "The host has no VMs.")
     if found["dom0_cores"]:
         console.print(
-            f"Dom0 needs {found['dom0_demand_cores']:.2f} of its {found['dom0_cores']:g} cores for "
-            "networks, disks and migrations."
+            f"Dom0 needs {found['dom0_demand_cores']:.2f} of its {found['dom0_cores']:g} cores "
+            "for networking, disk I/O and migrations."
         )
 
 

@@ -22,7 +22,9 @@ from fusion.units import format_count
 def roll_hosts(
     names: Annotated[
         list[str] | None,
-        typer.Argument(metavar="[HOST]...", help="Names or patterns, in the order of their turns."),
+        typer.Argument(
+            metavar="[HOST]...", help="Host names or patterns, in the order to patch them."
+        ),
     ] = None,
     *,
     options: SubmitOptions,
@@ -31,12 +33,15 @@ def roll_hosts(
         typer.Option(
             "--cluster",
             metavar="CLUSTER",
-            help="Only hosts of this cluster, by default all of them; can be repeated.",
+            help="Only hosts in this cluster (all of them, unless you specify hosts); can be "
+            "repeated.",
         ),
     ] = None,
     work: Annotated[
         str,
-        typer.Option(metavar="DURATION", help="Time of the work on each host, before its reboot."),
+        typer.Option(
+            metavar="DURATION", help="How long the work on each host takes before it reboots."
+        ),
     ] = "0s",
     bring_back: Annotated[
         bool, typer.Option("--return", help="Also migrate the evacuated VMs back to each host.")
@@ -44,7 +49,8 @@ def roll_hosts(
     use_reserve: Annotated[
         bool,
         typer.Option(
-            "--use-reserve", help="Go on although admission control lacks its reserve meanwhile."
+            "--use-reserve",
+            help="Continue even if this uses up capacity reserved by admission control.",
         ),
     ] = False,
     with_disks: WithDisks = False,
@@ -52,14 +58,14 @@ def roll_hosts(
         bool,
         typer.Option(
             "--dry-run",
-            help="Only show the order of hosts, the times, and the VMs that would block it.",
+            help="Only show the host order, estimated times, and any VMs that would block it.",
         ),
     ] = False,
 ) -> None:
-    """Patch hosts one after the other: evacuate each, reboot it, and use it again.
+    """Patch hosts one at a time: evacuate each, reboot it and return it to service.
 
-    This rolling maintenance is one task. If a host dies, or after 'fusion task cancel', it puts
-    its present host back in use, and names the hosts that remain.
+    Rolling maintenance runs as a single task. If a host dies or you run 'fusion task cancel', the
+    task returns the current host to service and lists the remaining hosts.
 
     Example: fusion host maintenance roll "cna-*" --work 10m
     """
@@ -87,20 +93,20 @@ def roll_hosts(
         if options.wait:
             show_roll(row)
         else:
-            output.sentence(f"rolling maintenance continues as task {row['task']}")
+            output.sentence(f"rolling maintenance is running as task {row['task']}")
     outcome.check()
     if options.json:
         output.document(outcome.document())
 
 
 def list_rolls(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the report of each rolling maintenance, oldest first."""
+    """Show rolling maintenance reports, oldest first."""
     rows = ask(datacenter, rolling.list_rolls)
     if json:
         output.document({"rolls": rows})
         return
     if not rows:
-        print("There was no rolling maintenance.")
+        print("No rolling maintenance has been run.")
     for place, row in enumerate(rows):
         if place:
             print()
@@ -113,6 +119,6 @@ def _report_plan(plan: Row, *, json: bool) -> None:
         show_plan(plan)
     if not plan["passed"]:
         obstacles = format_count(len(plan["refusals"]), "obstacle")
-        raise PlanRefused(f"the hosts cannot be rolled: the plan has {obstacles}", document)
+        raise PlanRefused(f"rolling maintenance can't start: the plan has {obstacles}", document)
     if json:
         output.document(document)

@@ -40,10 +40,10 @@ from fusion.base.host_names import HostNames
 from fusion.units import format_mhz, format_rate, format_size
 
 hosts = typer.Typer(
-    help="List, power, add and remove hosts; enter maintenance mode.", no_args_is_help=True
+    help="List, add, remove, power on and off, and maintain hosts.", no_args_is_help=True
 )
 maintenance = typer.Typer(
-    help="Enter or exit maintenance mode; patch hosts in turn.", no_args_is_help=True
+    help="Enter or exit maintenance mode, or run rolling maintenance.", no_args_is_help=True
 )
 
 Hosts = Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of the hosts.")]
@@ -54,7 +54,7 @@ ShutDown = Annotated[bool, typer.Option("--shut-down", help="First shut down the
 Force = Annotated[
     bool,
     typer.Option(
-        "--force", help="Cut the power at once; HA restarts protected VMs on other hosts."
+        "--force", help="Cut the power immediately; HA restarts protected VMs on other hosts."
     ),
 ]
 
@@ -63,7 +63,7 @@ Force = Annotated[
 def list_hosts(
     cluster: InCluster = "", datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """List the hosts."""
+    """List hosts."""
     found = ask(datacenter, lambda client: client.hosts(cluster=cluster))
     if json:
         output.document({"hosts": [host_row(host) for host in found]})
@@ -78,18 +78,18 @@ def show_host(
     libvirt: Annotated[
         bool,
         typer.Option(
-            "--libvirt", help="Print only the libvirt URI of the host, for virsh and virt-manager."
+            "--libvirt", help="Print only the host's libvirt URI, for virsh and virt-manager."
         ),
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show a host, its hardware, its VMs and the FT standbys that it holds."""
+    """Show a host's hardware, VMs and FT standbys."""
     if libvirt:
         run = find_in_cluster(datacenter)
         places = ask_parties(run, lambda it: operations.libvirt_addresses(it, name))
         if machine := far_machine_of(run, HostNames(run.addresses).full_name(name)):
-            output.warning(f"{name} runs on machine {machine}, and this URI works only there")
+            output.warning(f"{name} is running on machine {machine}, and this URI only works there")
         if json:
             output.document(places)
         else:
@@ -124,7 +124,7 @@ hosts.command("remove")(host_changes.remove)
 @hosts.command("on")
 @submits_tasks
 def power_on(names: Hosts, options: SubmitOptions) -> None:
-    """Power on hosts, and wait until they have connected to the VRM."""
+    """Power on hosts and wait for them to connect to the VRM."""
     _submit(names, operations.power_on, options)
 
 
@@ -140,8 +140,8 @@ def power_off(
 ) -> None:
     """Power off hosts.
 
-    If a host has running VMs, you must give --migrate, --shut-down or --force. The command also
-    interrupts a boot, and keeps power management from waking a host on standby.
+    If a host has running VMs, you must specify --migrate, --shut-down or --force. The command also
+    interrupts a boot, and prevents power management from waking a host on standby.
     """
     _power_off(names, options, migrate=migrate, shut_down=shut_down, force=force, reboot=False)
 
@@ -158,7 +158,7 @@ def reboot(
 ) -> None:
     """Reboot hosts.
 
-    If a host has running VMs, you must give --migrate, --shut-down or --force.
+    If a host has running VMs, you must specify --migrate, --shut-down or --force.
     """
     _power_off(names, options, migrate=migrate, shut_down=shut_down, force=force, reboot=True)
 
@@ -181,11 +181,11 @@ def enter_maintenance(
     ] = True,
     with_disks: WithDisks = False,
 ) -> None:
-    """Put hosts into maintenance mode: evacuate their VMs, and place no new ones there.
+    """Put hosts into maintenance mode: evacuate their VMs and keep new ones off them.
 
-    The VMs are migrated to other hosts, several at a time. If any VM cannot be migrated, the
-    request is refused with the reason, and nothing moves. 'fusion task cancel' returns the host to
-    service; VMs that have already moved stay on their new hosts.
+    VMs are migrated to other hosts, several at a time. If any VM can't be migrated, the command
+    tells you why and doesn't move anything. 'fusion task cancel' returns the host to service; VMs
+    that have already moved stay on their new hosts.
 
     Example: fusion host maintenance enter cna-01
     """
@@ -236,27 +236,25 @@ async def _describe(client: RemoteConnection, outcome: SubmissionOutcome) -> lis
             host = only(await client.hosts([task.entity]), "host", task.entity)
             lines.append(f"{task.entity}: {host_state(host)} after {took(task)}")
         elif task_status(task) not in ENDED:
-            lines.append(f"{task.entity}: {task.kind} continues as task {task.id}")
+            lines.append(f"{task.entity}: {task.kind} is running as task {task.id}")
     return lines
 
 
 def _facts(host: vrm.Host) -> dict[str, str]:
     spec = host.spec
     last_report = (
-        f"{tables.clock(host.last_report_s)} after the launch"
-        if host.last_report_s >= 0
-        else "never"
+        f"{tables.clock(host.last_report_s)} after launch" if host.last_report_s >= 0 else "never"
     )
-    saved = f"{format_size(host.memory_saved_bytes)}, since linked clones share pages"
+    saved = f"{format_size(host.memory_saved_bytes)}, through page sharing between linked clones"
     nics = ", ".join(f"{nic.name} {format_rate(nic.link_bps)}" for nic in spec.nics)
     return {
         "Host": spec.name,
         "State": tables.host_phrase(host_row(host)),
         "Cluster": spec.cluster,
         "Rack": spec.rack,
-        "Processors": f"{spec.sockets} x {spec.cores_per_socket} cores of "
-        f"{format_mhz(spec.core_mhz)} {spec.cpu_generation}".rstrip()
-        + (", with 2 threads each" if spec.threads_per_core > 1 else ""),
+        "CPUs": f"{spec.sockets} x {spec.cores_per_socket} cores at {format_mhz(spec.core_mhz)} "
+        f"{spec.cpu_generation}".rstrip()
+        + (", 2 threads per core" if spec.threads_per_core > 1 else ""),
         **({"NUMA nodes": str(spec.numa_nodes)} if spec.numa_nodes else {}),
         "Memory": format_size(spec.memory_bytes),
         "Dom0": f"{spec.dom0_vcpus} vCPUs, {format_size(spec.dom0_memory_bytes)}",

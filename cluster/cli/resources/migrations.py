@@ -31,17 +31,17 @@ migrations = typer.Typer(
 
 @migrations.command("list")
 def list_migrations(
-    vm: Annotated[str, typer.Option(metavar="VM", help="Only the migrations of this VM.")] = "",
+    vm: Annotated[str, typer.Option(metavar="VM", help="Only show this VM's migrations.")] = "",
     verbose: WithForecast = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the live migrations, oldest first."""
+    """List live migrations, oldest first."""
     rows = ask(datacenter, lambda client: operations.list_migrations(client, vm))
     if json:
         output.document({"migrations": rows})
     else:
-        tables.show(output.console(), _columns(rows, verbose), "There were no migrations.")
+        tables.show(output.console(), _columns(rows, verbose), "There have been no migrations.")
     output.note_kept("migrations", len(rows))
 
 
@@ -51,7 +51,7 @@ def show_migration(
         str,
         typer.Argument(
             metavar="[VM]",
-            help="VM whose latest migration to show, or a number from 'fusion migration list'; "
+            help="VM name (for its latest migration), or a number from 'fusion migration list'; "
             "default: the latest migration.",
         ),
     ] = "",
@@ -59,7 +59,7 @@ def show_migration(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the result of a live migration, and each of its pre-copy rounds."""
+    """Show a live migration's result and pre-copy rounds."""
     record = ask(datacenter, lambda client: operations.find_migration(client, wanted))
     row = operations.migration_row(record)
     if json:
@@ -80,7 +80,7 @@ def _summary_lines(record: vrm.MigrationRecord) -> list[str]:
         outcome, _, reason = record.outcome.partition(": ")
         return [f"{vm}: didn't migrate from {source}: {reason or f'the migration was {outcome}'}"]
     if record.started_s < 0:
-        return [f"{vm}: waiting for its turn to leave {source}"]
+        return [f"{vm}: queued for migration from {source}"]
     migrating = f"{vm}: migrating from {source} to {record.destination}"
     return [migrating, f"  {progress_phrase(record.progress)}"]
 

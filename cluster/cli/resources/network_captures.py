@@ -28,7 +28,7 @@ def capture(
         Path, typer.Option("--write", "-w", metavar="FILE", help="File to write, in pcapng format.")
     ],
     duration: Annotated[
-        str | None, typer.Option("--for", metavar="30s", help="Stop after this emulated time.")
+        str | None, typer.Option("--for", metavar="30s", help="Stop after this much emulated time.")
     ] = None,
     count: Annotated[
         int, typer.Option(metavar="N", help="Stop after this many frames; 0 means no limit.")
@@ -36,7 +36,7 @@ def capture(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Capture the packets of a port to a file for Wireshark, until Ctrl-C.
+    """Capture a port's packets to a file for Wireshark until Ctrl-C.
 
     The capture follows the port when its VM migrates or is restarted on another host. Requests and
     responses are captured; bulk transfers are not.
@@ -53,7 +53,7 @@ def capture(
     )
     if row["missed_requests"]:
         output.warning(
-            f"the frames of {row['missed_requests']} requests are missing: they arrived faster "
-            "than this command could capture them"
+            f"frames for {row['missed_requests']} requests were missed: they arrived faster than "
+            "this command could capture them"
         )
-    print_row(row, f"captured {row['frames']} frames of port {row['port']} in {write}", json=json)
+    print_row(row, f"captured {row['frames']} frames from port {row['port']} to {write}", json=json)

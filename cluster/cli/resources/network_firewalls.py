@@ -13,7 +13,7 @@ from cluster.cli.terminal import network_tables, output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
 
-firewalls = typer.Typer(help="Manage the firewall rules of hosts.", no_args_is_help=True)
+firewalls = typer.Typer(help="Manage host firewall rules.", no_args_is_help=True)
 
 Host = Annotated[
     str, typer.Argument(metavar="HOST", help="Name of a host, or a pattern such as 'cna-*'.")
@@ -36,16 +36,16 @@ def add_rule(
     number: Annotated[
         int,
         typer.Option(
-            metavar="N", help="Position in the list of rules, from 1; 0 adds the rule at the end."
+            metavar="N", help="Position in the rule list, starting at 1; 0 appends the rule."
         ),
     ] = 0,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Add a firewall rule for inbound (from) or outbound (to) connections of a host.
+    """Add a firewall rule for a host's inbound (from) or outbound (to) connections.
 
-    The first rule that matches decides. A wrong rule can isolate the host. To recover, remove the
-    rule, then reboot the host with --force.
+    The first matching rule wins. A bad rule can isolate the host. To recover, remove the rule, then
+    reboot the host with --force.
 
     Examples:
 
@@ -65,19 +65,19 @@ def list_rules(datacenter: DatacenterName = None, json: Json = False) -> None:
         output.document({"firewalls": found})
     else:
         columns = network_tables.firewall_columns(found)
-        tables.show(output.console(), columns, "No host has firewall rules.")
+        tables.show(output.console(), columns, "No hosts have firewall rules.")
 
 
 @firewalls.command("remove")
 def remove_rule(
     host: Host,
     number: Annotated[
-        int, typer.Argument(metavar="[N]", help="Number of the rule; 0 removes all rules.")
+        int, typer.Argument(metavar="[N]", help="Rule number; 0 removes all rules.")
     ] = 0,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Remove one firewall rule of a host, or all its rules."""
+    """Remove one or all of a host's firewall rules."""
     changed = ask(datacenter, lambda it: operations.remove_rule(it, host, number))
     _print_changed(changed, "rule removed" if number else "all rules removed", json=json)
 

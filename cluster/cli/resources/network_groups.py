@@ -18,7 +18,7 @@ port_groups = typer.Typer(
     help="Manage port groups: VLANs, traffic shaping and port security.", no_args_is_help=True
 )
 security_groups = typer.Typer(
-    help="Manage security groups: firewall rules for the ports of VMs.", no_args_is_help=True
+    help="Manage security groups: firewall rules for VM ports.", no_args_is_help=True
 )
 
 Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the group.")]
@@ -27,8 +27,8 @@ Rules = Annotated[
     typer.Option(
         "--rule",
         metavar="RULE",
-        help="A rule, such as 'allow tcp 80 from 10.0.0.0/8'; can be repeated. The first rule "
-        "that matches decides.",
+        help="A rule, such as 'allow tcp 80 from 10.0.0.0/8'; can be repeated. The first matching "
+        "rule wins.",
     ),
 ]
 
@@ -45,7 +45,7 @@ def add_port_group(
     subnet: Annotated[
         str,
         typer.Option(
-            "--subnet", metavar="SUBNET", help="Subnet from which the ports get their IP addresses."
+            "--subnet", metavar="SUBNET", help="Subnet that provides the ports' IP addresses."
         ),
     ] = "",
     switch: Annotated[
@@ -60,7 +60,7 @@ def add_port_group(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Add a port group with one VLAN, a trunk, or the VLAN of a subnet.
+    """Add a port group for a single VLAN, a trunk, or a subnet's VLAN.
 
     Examples:
 
@@ -88,12 +88,12 @@ def set_port_group(
         typer.Option(
             "--subnet",
             metavar="SUBNET",
-            help="Subnet from which the ports get their IP addresses, or 'none'.",
+            help="Subnet that provides the ports' IP addresses, or 'none'.",
         ),
     ] = None,
     up: Annotated[
         bool | None,
-        typer.Option("--up/--down", help="Bring all ports of the group up, or take them down."),
+        typer.Option("--up/--down", help="Bring all ports in the group up, or take them down."),
     ] = None,
     settings: PortSettings,
     datacenter: DatacenterName = None,
@@ -132,7 +132,7 @@ def add_security_group(
 def set_security_group(
     name: Name, rule: Rules = None, datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """Replace all rules of a security group. Hosts apply the change within two heartbeats."""
+    """Replace a security group's rules. Hosts apply the change within two heartbeats."""
     row = ask(
         datacenter, lambda it: operations.put_security_group(it, name, rule or (), replace=True)
     )

@@ -43,7 +43,7 @@ def add_mirror(
     ] = "both",
     session: Annotated[
         int,
-        typer.Option(metavar="N", help="Session ID that marks the mirrored frames in a tunnel."),
+        typer.Option(metavar="N", help="Session ID used to tag mirrored frames in a tunnel."),
     ] = 1,
     name: Annotated[
         str, typer.Option(metavar="NAME", help="Name of the mirror; default: its first source.")
@@ -51,7 +51,7 @@ def add_mirror(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Mirror the traffic of ports to another port, a VLAN or a tunnel.
+    """Mirror port traffic to another port, a VLAN or a tunnel.
 
     Examples:
 
@@ -72,7 +72,7 @@ def add_mirror(
 
 @mirrors.command("list")
 def list_mirrors(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the port mirrors."""
+    """List port mirrors."""
     rows = ask(datacenter, operations.list_mirrors)
     if json:
         output.document({"mirrors": rows})

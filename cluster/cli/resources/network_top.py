@@ -37,10 +37,10 @@ def top(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the busiest ports and uplinks, until Ctrl-C.
+    """Show the busiest ports and uplinks until Ctrl-C.
 
-    Sent and received are from the view of the VM or host. Rates are measured between the last two
-    heartbeats. Peaks are the highest rates since the VRM started.
+    Sent and received are from the VM's or host's point of view. Rates are measured between the last
+    two heartbeats. Peaks are the highest rates since the VRM started.
     """
     console = output.console()
     if json or once or not output.watched(console):
@@ -81,7 +81,7 @@ def picture(found: Row, width: int, height: int) -> Text:
 
 
 def _show(console: Console, rows: Row) -> None:
-    tables.show(console, port_columns(rows["ports"]), "No port has had traffic yet.")
+    tables.show(console, port_columns(rows["ports"]), "No traffic on any port yet.")
     if rows["uplinks"]:
         console.print()
         tables.show(console, uplink_columns(rows["uplinks"]), "")
@@ -109,7 +109,7 @@ def uplink_columns(rows: list[Row]) -> list[Column]:
         Column("UPLINK", [f"{row['host']} {row['nic']}" for row in rows]),
         Column("SENT", [format_rate(row["sent_bps"]) for row in rows], right=True),
         Column("RECEIVED", [format_rate(row["received_bps"]) for row in rows], right=True),
-        Column("USE", [_share(row, "sent_bps", "received_bps") for row in rows], right=True),
+        Column("USAGE", [_share(row, "sent_bps", "received_bps") for row in rows], right=True),
         Column("PEAK", [_share(row, "peak_bps") for row in rows], right=True),
         Column(
             "CAPACITY",

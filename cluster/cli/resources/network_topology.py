@@ -12,7 +12,7 @@ from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
 
 subnets = typer.Typer(
-    help="Manage subnets, from which ports get their IP addresses.", no_args_is_help=True
+    help="Manage subnets, which provide IP addresses for ports.", no_args_is_help=True
 )
 switches = typer.Typer(help="Manage distributed switches and their uplinks.", no_args_is_help=True)
 
@@ -21,7 +21,7 @@ Gateway = Annotated[
     str | None,
     typer.Option(
         metavar="ADDRESS",
-        help="IP address of the gateway; 'none' isolates the subnet from other subnets.",
+        help="Gateway IP address; 'none' isolates the subnet from other subnets.",
     ),
 ]
 Reserved = Annotated[
@@ -43,12 +43,14 @@ Uplinks = Annotated[
     str | None,
     typer.Option(
         metavar="NAMES",
-        help="Physical NICs of the hosts, such as eth0,eth1; default for a new switch: all.",
+        help="Physical host NICs, such as eth0,eth1; default for a new switch: all.",
     ),
 ]
 Bonding = Annotated[
     str | None,
-    typer.Option(metavar="MODE", help="NIC teaming of several uplinks: active-backup or balanced."),
+    typer.Option(
+        metavar="MODE", help="NIC teaming mode for multiple uplinks: active-backup or balanced."
+    ),
 ]
 
 
@@ -74,7 +76,7 @@ def add_subnet(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Add a subnet. By default, the gateway has its first address."""
+    """Add a subnet. By default, the gateway gets the first address."""
     row = ask(
         datacenter,
         lambda it: operations.put_subnet(

@@ -47,7 +47,7 @@ def trace(
         typer.Option(
             "--protocol",
             metavar="PROTOCOL",
-            help="tcp, udp, icmp, arp, or dhcp (the reply of a DHCP server).",
+            help="tcp, udp, icmp, arp, or dhcp (a DHCP server's reply).",
         ),
     ] = "",
     sender: Annotated[
@@ -68,13 +68,13 @@ def trace(
     rate: Annotated[
         str,
         typer.Option(
-            metavar="RATE", help="Rate at which the sender repeats the packet, such as 500kbit/s."
+            metavar="RATE", help="Rate at which the packet is repeated, such as 500kbit/s."
         ),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Trace the path of a packet through every hop, rule and mirror. No packet is sent.
+    """Trace a packet's path through every hop, rule and mirror, without sending it.
 
     Examples:
 

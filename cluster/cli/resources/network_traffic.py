@@ -26,16 +26,16 @@ def traffic(
         str,
         typer.Argument(
             metavar="[NAME]",
-            help="Only the traffic of this VM, or of this entry under 'traffic' in the datacenter "
-            "file.",
+            help="Only show traffic for this VM, or for this entry under 'traffic' in the "
+            "datacenter file.",
         ),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the traffic between VMs: answered and lost requests, latency, and the longest gap.
+    """List traffic between VMs: responses, lost requests, latency and the longest gap.
 
-    --json also lists every gap that is longer than the request interval plus the timeout.
+    --json also lists every gap longer than the request interval plus the timeout.
     """
     rows = ask(datacenter, lambda it: operations.traffic(it, name))
     if json:

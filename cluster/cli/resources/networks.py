@@ -41,7 +41,7 @@ PortName = Annotated[
 def list_networks(datacenter: DatacenterName = None, json: Json = False) -> None:
     """List switches, port groups, subnets, security groups and uplinks.
 
-    Limits, usage and peaks are shown for the ports of each port group, and for each uplink.
+    Limits, usage and peaks are shown for the ports in each port group, and for each uplink.
     """
     network = ask(datacenter, operations.read_network)
     if json:
@@ -89,14 +89,14 @@ for part in (
 
 @ports.command("list")
 def list_ports(
-    vm: Annotated[str, typer.Argument(metavar="[VM]", help="Only the ports of this VM.")] = "",
+    vm: Annotated[str, typer.Argument(metavar="[VM]", help="Only show this VM's ports.")] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the ports of all VMs, with their addresses, hosts and states.
+    """List all VM ports with their addresses, hosts and states.
 
-    The state says whether traffic gets through. On a host that is out of sync, it follows the older
-    configuration that the host still uses.
+    The state shows whether traffic gets through. If a host is out of sync, the state reflects the
+    older configuration that the host is still using.
     """
     rows = ask(datacenter, lambda it: operations.list_ports(it, vm))
     if json:
@@ -129,8 +129,7 @@ def set_port(
         typer.Option(
             "--security-group",
             metavar="GROUP",
-            help="Replace the security groups of the port; can be repeated. 'none' removes them "
-            "all.",
+            help="Replace the port's security groups; can be repeated. 'none' removes them all.",
         ),
     ] = None,
     address: Annotated[
@@ -138,7 +137,7 @@ def set_port(
         typer.Option(
             "--address",
             metavar="ADDRESS",
-            help="IPv4 address of the port, or 'any' for a free one.",
+            help="IPv4 address for the port, or 'any' to pick a free one.",
         ),
     ] = None,
     ip_mac_binding: Annotated[
@@ -146,14 +145,14 @@ def set_port(
         typer.Option(
             "--ip-mac-binding",
             metavar="on|off|group",
-            help="on: the VM can use only its own IP and MAC addresses (anti-spoofing). group: "
-            "use the setting of the port group.",
+            help="on: the VM can only use its own IP and MAC addresses (anti-spoofing). group: "
+            "use the port group's setting.",
         ),
     ] = None,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Change the settings of a port, even while its VM runs.
+    """Change a port's settings, even while its VM is running.
 
     The host applies the change within two heartbeats.
 
@@ -179,13 +178,13 @@ def set_port(
 
 @ports.command("up")
 def open_port(name: PortName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Bring a port up again."""
+    """Bring a port back up."""
     _set_port(datacenter, name, down=False, json=json)
 
 
 @ports.command("down")
 def close_port(name: PortName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Take a port down, which blocks its traffic in both directions."""
+    """Take a port down, blocking its traffic in both directions."""
     _set_port(datacenter, name, down=True, json=json)
 
 

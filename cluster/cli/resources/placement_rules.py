@@ -28,7 +28,7 @@ OfCluster = Annotated[
         "--cluster",
         "-c",
         metavar="CLUSTER",
-        help="Cluster of the rule; needed only if several are possible.",
+        help="Cluster that the rule belongs to; needed only if ambiguous.",
     ),
 ]
 Vms = list[str] | None
@@ -47,12 +47,14 @@ def add_rule(
     name: Name,
     *,
     keep_together: Annotated[
-        Vms, _vms("--keep-together", "Affinity: keep these VMs on one host.")
+        Vms, _vms("--keep-together", "Affinity: keep these VMs on the same host.")
     ] = None,
     keep_apart: Annotated[
         Vms, _vms("--keep-apart", "Anti-affinity: keep these VMs on different hosts.")
     ] = None,
-    vms: Annotated[Vms, _vms("--vms", "VMs of a VM-host rule, for the four options below.")] = None,
+    vms: Annotated[
+        Vms, _vms("--vms", "VMs for a VM-host rule; use with one of the four options below.")
+    ] = None,
     must_run_on: Annotated[Vms, _hosts("--must-run-on", "Run the VMs only on these hosts.")] = None,
     should_run_on: Annotated[Vms, _hosts("--should-run-on", "Prefer these hosts.")] = None,
     must_not_run_on: Annotated[
@@ -73,8 +75,7 @@ def add_rule(
         Across,
         typer.Option(
             "--across",
-            help="With --keep-apart: put the VMs on different hosts, or spread them over the "
-            "racks.",
+            help="With --keep-apart: put the VMs on different hosts, or spread them across racks.",
         ),
     ] = Across.HOSTS,
     cluster: OfCluster = "",
@@ -83,9 +84,8 @@ def add_rule(
 ) -> None:
     """Add an affinity or anti-affinity rule.
 
-    Give VMs and hosts as names or as patterns; patterns also match VMs and hosts that are created
-    later. Every option for VMs and hosts can be repeated. VMs that violate the new rule are moved
-    by the next DRS run.
+    Specify VMs and hosts by name or pattern; patterns also match those created later. All VM and
+    host options can be repeated. The next DRS run moves any VMs that violate the new rule.
 
     Examples:
 
@@ -119,12 +119,12 @@ def add_rule(
 @rules.command("list")
 def list_rules(
     cluster: Annotated[
-        str, typer.Argument(metavar="[CLUSTER]", help="Only the rules of this cluster.")
+        str, typer.Argument(metavar="[CLUSTER]", help="Only show this cluster's rules.")
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the rules, and the VMs that currently violate them."""
+    """List rules and the VMs that currently violate them."""
     found = ask(datacenter, lambda client: operations.list_rules(client, cluster))
     if json:
         output.document({"rules": [operations.rule_row(rule) for rule in found]})
@@ -160,7 +160,7 @@ def remove_rule(
 def enable_rule(
     name: Name, cluster: OfCluster = "", datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """Enable a rule again."""
+    """Re-enable a rule."""
     _change(
         datacenter,
         lambda client: operations.enable_rule(client, name, cluster, enabled=True),
@@ -173,7 +173,7 @@ def enable_rule(
 def disable_rule(
     name: Name, cluster: OfCluster = "", datacenter: DatacenterName = None, json: Json = False
 ) -> None:
-    """Disable a rule until it is enabled again, for example during maintenance."""
+    """Disable a rule without removing it, for example during maintenance."""
     _change(
         datacenter,
         lambda client: operations.enable_rule(client, name, cluster, enabled=False),
@@ -193,6 +193,6 @@ def _change(
     if json:
         output.document(rule)
         return
-    output.sentence(f"rule {rule['name']} of cluster {rule['cluster']} {done}")
+    output.sentence(f"cluster {rule['cluster']}: rule {rule['name']} {done}")
     if rule["broken"] and rule["enabled"] and done != "removed":
-        output.warning(f"VMs currently violate the rule: {rule['broken']}")
+        output.warning(f"the rule is currently violated: {rule['broken']}")

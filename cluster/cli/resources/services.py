@@ -32,7 +32,9 @@ from fusion.health.accounts.words import (
 )
 from fusion.units import format_count, format_duration
 
-services = typer.Typer(help="Services, their downtime, and its causes.", no_args_is_help=True)
+services = typer.Typer(
+    help="Show services, their downtime and what caused it.", no_args_is_help=True
+)
 
 #: Outages of a service that are shown; ``--json`` has all.
 MOST_OUTAGES = 10
@@ -40,7 +42,7 @@ MOST_OUTAGES = 10
 
 @services.command("list")
 def list_services(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the services with their states, their downtime and its main cause."""
+    """List services with their state, downtime and main cause of downtime."""
 
     async def question(client: Connection) -> tuple[list[Row], Accounts]:
         return await operations.list_services(client), (await read_accounts(client)).of_services()
@@ -62,7 +64,7 @@ def show(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show a service, and where the seconds of each of its outages went."""
+    """Show a service and a breakdown of each of its outages."""
 
     async def question(client: Connection) -> tuple[Row, Accounts, bool]:
         row = await operations.find_service(client, name)
@@ -81,9 +83,9 @@ def show(
         print()
         print_lines(_outage_lines(outage, accounts.now_s))
     if older := outages[:-MOST_OUTAGES]:
-        output.note(f"--json also has {format_count(len(older), 'earlier outage')}")
+        output.note(f"use --json to see {format_count(len(older), 'earlier outage')}")
     if (unlisted_s := row["lost_s"] - account.lost_s) >= 1.0:
-        output.note(f"the outages of a further {format_span(unlisted_s)} are no longer on record")
+        output.note(f"another {format_span(unlisted_s)} of outages is no longer on record")
 
 
 def _columns(rows: Sequence[Row], accounts: Accounts) -> list[Column]:
@@ -106,10 +108,10 @@ def _facts(row: Row, now_s: float, *, with_objective: bool) -> dict[str, str]:
     facts = {
         "Service": row["name"],
         "State": row["state"],
-        "For": format_span(max(now_s - row["since_s"], 0.0)),
+        "Time in state": format_span(max(now_s - row["since_s"], 0.0)),
         "Missing": format_group(row["reason"] or ""),
-        "No answer from": _vms(row["silent_vms"]),
-        "Cut or poor links": _vms(row["cut_off_vms"]),
+        "Not responding": _vms(row["silent_vms"]),
+        "Lost or degraded links": _vms(row["cut_off_vms"]),
         "Leader": _vms(row["leaders"]),
         "Downtime": _downtime(row),
         "Not measured": format_duration(row["unmeasured_s"]) if is_lower_bound else "",
@@ -134,4 +136,4 @@ def _downtime(row: Row) -> str:
 
 
 def _vms(rows: Sequence[Row]) -> str:
-    return ", ".join(f"{row['vm']} ({row['host'] or 'on no host'})" for row in rows)
+    return ", ".join(f"{row['vm']} ({row['host'] or 'no host'})" for row in rows)

@@ -31,17 +31,17 @@ Force = Annotated[
     bool,
     typer.Option(
         "--force",
-        help="Continue even if the site that runs the group is unreachable. Changes since the "
-        "last complete copy are then lost.",
+        help="Continue even if the site running the group is unreachable. Changes since the last "
+        "complete copy will be lost.",
     ),
 ]
 
 
 @submits_tasks
 def fail_over(group: Group, force: Force = False, *, options: SubmitOptions) -> None:
-    """Fail over a group to its recovery site, or to the site given by --datacenter.
+    """Fail over a group to its recovery site, or to the site specified with --datacenter.
 
-    The site that runs the VMs first stops them and sends the last changes, so no data is lost.
+    The site running the VMs first stops them and sends the final changes, so no data is lost.
     """
     named = options.datacenter
     order = asyncio.run(operations.fail_over(_sites(named), group, named, force=force))
@@ -52,7 +52,7 @@ def fail_over(group: Group, force: Force = False, *, options: SubmitOptions) -> 
 def fail_back(group: Group, force: Force = False, *, options: SubmitOptions) -> None:
     """Fail back a group to its original site; only changed data is copied.
 
-    After a forced fail-over, changes that exist only at the original site are discarded.
+    After a forced failover, changes that exist only at the original site are discarded.
     """
     sites = _sites(options.datacenter)
     order = asyncio.run(operations.fail_back(sites, group, force=force, note=output.note))
@@ -89,14 +89,14 @@ def unprotect(
     *,
     options: SubmitOptions,
 ) -> None:
-    """Stop replicating a group, and delete its replicas; the VMs stay where they run."""
+    """Stop replicating a group and delete its replicas; the VMs stay where they are."""
     named = options.datacenter
     order = asyncio.run(operations.unprotect(_sites(named), group, named, force=force))
     _submit(order, options, "no longer replicated")
 
 
 def discard(group: Group, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Discard the outdated data of a group at the site that it left in a forced fail-over.
+    """Discard the stale data that a group left at its old site after a forced failover.
 
     Replication to that site then resumes.
     """
@@ -104,7 +104,7 @@ def discard(group: Group, datacenter: DatacenterName = None, json: Json = False)
     if json:
         output.document({"group": group, "site": site})
     else:
-        output.sentence(f"{group}: the changes at {site} are discarded, and replication resumes")
+        output.sentence(f"{group}: changes at {site} discarded; replication is resuming")
 
 
 def _sites(datacenter: str | None) -> RunningSites:

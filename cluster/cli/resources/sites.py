@@ -38,12 +38,12 @@ def pair(
         str,
         typer.Option(
             metavar="HOST:PORT",
-            help="Address of the VRM of OTHER, if OTHER was launched on another machine. Run the "
-            "pairing on that machine too.",
+            help="Address of OTHER's VRM, if OTHER was launched on another machine. You must also "
+            "run the pairing on that machine.",
         ),
     ] = "",
     bandwidth: Annotated[
-        str, typer.Option(metavar="RATE", help="Bandwidth of the link between the sites.")
+        str, typer.Option(metavar="RATE", help="Site link bandwidth.")
     ] = "1Gbit/s",
     json: Json = False,
 ) -> None:
@@ -58,8 +58,8 @@ def pair(
     else:
         output.sentence(f"{first} and {second} are paired")
     if not row["other_answers"]:
-        hint = f"; pair it with {first} on its machine too" if address else ""
-        output.warning(f"{second} does not answer {first} yet{hint}")
+        hint = f"; you also need to pair it with {first} on its own machine" if address else ""
+        output.warning(f"{second} is not responding to {first} yet{hint}")
 
 
 @sites.command("unpair")
@@ -79,7 +79,7 @@ def protect(
     vms: Annotated[
         str,
         typer.Option(
-            metavar="NAMES", help="VMs of the group, as names or patterns, such as 'web-*,db-*'."
+            metavar="NAMES", help="VMs in the group, as names or patterns, such as 'web-*,db-*'."
         ),
     ],
     every: Annotated[
@@ -93,20 +93,20 @@ def protect(
         str,
         typer.Option(
             metavar="NAMES",
-            help="Boot order at the other site, such as 'db-*,web-*'. VMs that are not named "
-            "start last.",
+            help="Boot order at the other site, such as 'db-*,web-*'. Unlisted VMs start last.",
         ),
     ] = "",
     port_group: Annotated[
         list[str] | None,
         typer.Option(
             metavar="HERE=THERE",
-            help="Map a port group of this site to one of the other site; can be repeated. "
+            help="Map a port group at this site to one at the other site; can be repeated. "
             "Default: the port group with the same name.",
         ),
     ] = None,
     no_wait: Annotated[
-        bool, typer.Option("--no-wait", help="Return at once, without waiting for the first copy.")
+        bool,
+        typer.Option("--no-wait", help="Return immediately, without waiting for the first copy."),
     ] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
@@ -131,7 +131,8 @@ def protect(
                 return await site_protection.first_copy(directory, site, group, wait=not no_wait)
             except asyncio.CancelledError:
                 output.note(
-                    "the group is protected, and replication continues; see 'fusion site status'"
+                    "the group is protected, and replication continues in the background; see "
+                    "'fusion site status'"
                 )
                 raise
 
@@ -148,7 +149,7 @@ def protect(
 
 @sites.command("status")
 def status(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the site and size of each protection group, and its last and next copy."""
+    """Show each protection group's site, size, and last and next copy."""
     found = asyncio.run(operations.ask_sites(RunningSites(connect, datacenter), of_each_other=True))
     document = operations.sites_row(found)
     rows = document["groups"]
@@ -157,7 +158,7 @@ def status(datacenter: DatacenterName = None, json: Json = False) -> None:
         return
     console = output.console()
     if not found.paired:
-        console.print("There is no other site; pair two with 'fusion site pair'.", style="dim")
+        console.print("No sites are paired; use 'fusion site pair' to pair two.", style="dim")
         if found.silent:
             output.warning(found.silence)
         return

@@ -20,12 +20,12 @@ from fusion.units import format_duration
 
 tasks = typer.Typer(help="List, watch and cancel long-running operations.", no_args_is_help=True)
 
-TaskName = Annotated[str, typer.Argument(metavar="TASK", help="ID of the task, such as t-000001.")]
+TaskName = Annotated[str, typer.Argument(metavar="TASK", help="Task ID, such as t-000001.")]
 
 
 @tasks.command("list")
 def list_tasks(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the tasks, oldest first."""
+    """List tasks, oldest first."""
     rows = [task_row(task) for task in ask(datacenter, lambda client: client.tasks())]
     if json:
         output.document({"tasks": rows})
@@ -46,7 +46,7 @@ def show_task(name: TaskName, datacenter: DatacenterName = None, json: Json = Fa
 
 @tasks.command("watch")
 def watch_task(name: TaskName, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Wait until a task ends; exits 1 if it did not succeed."""
+    """Wait for a task to finish; exits 1 if it didn't succeed."""
 
     async def session() -> vrm.Task:
         async with connect(datacenter) as client:
@@ -89,9 +89,11 @@ def _facts(task: vrm.Task) -> dict[str, str]:
         "Kind": row["kind"],
         "Target": row["entity_name"],
         "Status": row["status"],
-        "Done": f"{row['progress_percent']} %",
-        "Started": f"{tables.clock(row['started_s'])} after the launch",
-        "Took": "not ended yet" if ended is None else format_duration(ended - row["started_s"]),
+        "Progress": f"{row['progress_percent']} %",
+        "Started": f"{tables.clock(row['started_s'])} after launch",
+        "Duration": "not finished yet"
+        if ended is None
+        else format_duration(ended - row["started_s"]),
     }
     if row["reason"]:
         facts["Warning" if row["status"] == "succeeded" else "Reason"] = row["reason"]

@@ -45,7 +45,7 @@ Source = Annotated[
 @templates.command("create")
 @submits_tasks
 def create_template(name: Template, source: Source, options: SubmitOptions) -> None:
-    """Create a template from the disks of a VM, which may be running."""
+    """Create a template from a VM's disks, even while the VM is running."""
     _submit(name, partial(operations.create_template, source=source), "created", options)
 
 
@@ -57,10 +57,10 @@ def update_template(
     options: SubmitOptions,
     yes: Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmation.")] = False,
 ) -> None:
-    """Replace the image of a template.
+    """Replace a template's image.
 
-    Its linked clones get the new image at their next start, and lose what they have written to
-    their first disks. An HA restart or a wake from hibernation does not update a clone.
+    Linked clones get the new image the next time they start, and lose any changes to their first
+    disk. An HA restart or waking from hibernation doesn't update a clone.
     """
     if not yes:
         _confirm(name, options.datacenter)
@@ -80,7 +80,7 @@ def deploy_template(
     cluster: Cluster = "",
     datastore: Datastore = "",
 ) -> None:
-    """Deploy VMs from a template. Either all of them are created, or none."""
+    """Deploy VMs from a template. Either all VMs are created or none."""
     clones = operations.clone_settings(
         name, count=count, linked=linked, start=start, cluster=cluster, datastore=datastore
     )
@@ -97,14 +97,14 @@ def delete_template(name: Template, options: SubmitOptions) -> None:
 
 @templates.command("list")
 def list_templates(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the templates, oldest first."""
+    """List templates, oldest first."""
     rows = ask(datacenter, operations.list_templates)
     if json:
         output.document({"templates": rows})
         return
     columns = [
         Column("TEMPLATE", [row["name"] for row in rows]),
-        Column("IMAGE OF", [row["vm"] for row in rows]),
+        Column("SOURCE VM", [row["vm"] for row in rows]),
         Column("TAKEN AT", [format_duration(row["taken_s"]) for row in rows], right=True),
         Column("MEMORY", ["yes" if row["memory"] else "no" for row in rows]),
         Column("LINKED CLONES", [str(row["clones"]) for row in rows], right=True),
@@ -120,13 +120,11 @@ def _confirm(name: str, datacenter: str | None) -> None:
     if not clones:
         return
     output.note(
-        f"{clones} linked clones use template {name}. At their next start, they lose what they "
-        "have written to their first disks: clients count those entries as rolled back."
+        f"{clones} linked clones use template {name}. The next time they start, they will lose "
+        "any changes to their first disk, and clients will count those entries as rolled back."
     )
     if not sys.stdin.isatty():
-        raise InvalidInput(
-            "--yes: add this option to confirm the update, or run the command in a terminal"
-        )
+        raise InvalidInput("--yes: required to confirm the update when not running in a terminal")
     typer.confirm("Update the template?", abort=True, err=True)
 
 

@@ -39,7 +39,7 @@ Cluster = Annotated[
     typer.Option(
         "--cluster",
         metavar="CLUSTER",
-        help="Cluster for the new VMs; default: the cluster of the source.",
+        help="Cluster for the new VMs; default: the source's cluster.",
     ),
 ]
 Datastore = Annotated[
@@ -47,7 +47,7 @@ Datastore = Annotated[
     typer.Option(
         "--datastore",
         metavar="DATASTORE",
-        help="Datastore for the new VMs, on the same array; default: the datastore of the source.",
+        help="Datastore for the new VMs, on the same array; default: the source's datastore.",
     ),
 ]
 
@@ -73,10 +73,10 @@ def clone_vm(
     cluster: Cluster = "",
     datastore: Datastore = "",
 ) -> None:
-    """Clone a VM, which may be running.
+    """Clone a VM, even while it is running.
 
-    The clones have the disks and settings of the VM, and their own identities and addresses. Either
-    all of them are created, or none.
+    Clones get the VM's disks and settings, but their own IDs and addresses. Either all clones are
+    created or none.
 
     Examples:
 
@@ -94,4 +94,6 @@ def clone_vm(
 def made_in(name: str, count: int, *, linked: bool) -> str:
     """Return a phrase such as ``3 linked clones desk made in``."""
     kind = "linked clone" if linked else "clone"
-    return f"{count} {kind}s {name} made in" if count > 1 else f"{kind} {name} made in"
+    return (
+        f"{count} {kind}s named {name}-* created in" if count > 1 else f"{kind} {name} created in"
+    )

@@ -40,7 +40,7 @@ vm_configuration = typer.Typer()
 
 @vm_configuration.command("show")
 def show_vm(name: Vm, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show a VM, its configuration, CPU usage and fault tolerance."""
+    """Show a VM's configuration, CPU usage and fault tolerance status."""
 
     async def read(client: RemoteConnection) -> tuple[vrm.Vm, Row | None, Row | None]:
         vm = await operations.find_vm(client, name, shared_memory=True)
@@ -84,8 +84,8 @@ def set_vms(
 ) -> None:
     """Change the vCPUs, memory, limits and other settings of VMs.
 
-    Changes take effect at the next tick. If a running guest does not support a change, it is
-    applied at the next restart, and the output says so. --disk and --disk-device need a stopped VM.
+    Changes take effect at the next tick. If a running guest doesn't support a change, it is applied
+    at the next restart, and the output says so. --disk and --disk-device require a stopped VM.
     """
     change = vm_change(changed_vm_settings(changes, common))
     explain_cpus(common.cpus)

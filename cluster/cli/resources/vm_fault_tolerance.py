@@ -37,22 +37,22 @@ def protect_vms(
         typer.Option("--to", metavar="HOST", help="Host for the standby; default: the best host."),
     ] = "",
     interval: Annotated[
-        str, typer.Option(metavar="TIME", help="Time between two checkpoints.")
+        str, typer.Option(metavar="TIME", help="Time between checkpoints.")
     ] = "50ms",
     timeout: Annotated[
         str,
         typer.Option(
-            metavar="TIME", help="Time without a heartbeat after which the standby takes over."
+            metavar="TIME", help="How long the standby waits for a heartbeat before taking over."
         ),
     ] = "500ms",
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="Only show the checks and the expected overhead.")
     ] = False,
 ) -> None:
-    """Turn on fault tolerance (FT): a standby takes over if the host of a VM fails.
+    """Turn on fault tolerance (FT): a standby takes over if the VM's host dies.
 
-    The VMs must be running. Nothing that was acknowledged to a client is lost, not even data that
-    was only in memory. After a failure, the VM gets a new standby.
+    The VMs must be running. Data acknowledged to a client is never lost, even if it was only in
+    memory. After a failure, the VM gets a new standby.
     """
     settings = operations.pair_settings(interval, timeout)
 
@@ -88,8 +88,8 @@ async def _describe_protected(client: RemoteConnection, outcome: SubmissionOutco
     for pair in pairs:
         if (machine := machines.get(pair["standby"])) and machine == machines.get(pair["primary"]):
             output.warning(
-                f"both hosts of {pair['vm_name']} run on machine {machine}, so it is not protected "
-                "against the loss of that machine; choose the standby's host with --to"
+                f"both of {pair['vm_name']}'s hosts are running on machine {machine}, so it won't "
+                "survive the loss of that machine; choose the standby host with --to"
             )
     lines = task_lines(outcome, lambda task: f"is protected after {took(task)}")
     return [
@@ -108,10 +108,9 @@ def _texts(plan: Row) -> tuple[str, str]:
 def _overhead(forecast: Row) -> str:
     """Return the forecast of the overhead as text."""
     return (
-        f"protected after {format_duration(forecast['copy_s'])}; then a checkpoint every "
-        f"{format_duration(forecast['interval_s'])}, with a pause of "
-        f"{format_duration(forecast['pause_s'])}: responses are delayed by "
-        f"{format_duration(forecast['latency_s'])}, the guest needs "
-        f"{100 * forecast['slowdown']:.0f} % more time, and the migration network carries "
+        f"protected after {format_duration(forecast['copy_s'])}, then a checkpoint every "
+        f"{format_duration(forecast['interval_s'])} with a {format_duration(forecast['pause_s'])} "
+        f"pause: responses are delayed by {format_duration(forecast['latency_s'])}, the guest's "
+        f"work takes {100 * forecast['slowdown']:.0f} % longer, and the migration network carries "
         f"{format_rate(8 * forecast['wire_bytes_s'])}"
     )

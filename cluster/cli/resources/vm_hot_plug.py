@@ -34,17 +34,15 @@ def attach_devices(
     ] = None,
     port_group: Annotated[
         str,
-        typer.Option(metavar="GROUP", help="Port group of the new card, on a distributed switch."),
+        typer.Option(metavar="GROUP", help="Port group for the new NIC, on a distributed switch."),
     ] = "",
     address: Annotated[
-        str, typer.Option(metavar="IP", help="IP address of the new card; default: a free address.")
+        str, typer.Option(metavar="IP", help="IP address for the new NIC; default: a free address.")
     ] = "",
-    kind: Annotated[VnicKind, typer.Option(help="Adapter type of the new card.")] = VnicKind.VIRTIO,
+    kind: Annotated[VnicKind, typer.Option(help="Adapter type for the new NIC.")] = VnicKind.VIRTIO,
     gpu: Annotated[
         str | None,
-        typer.Option(
-            "--gpu", metavar="MODEL", help="Add a GPU of this model, at the next restart."
-        ),
+        typer.Option("--gpu", metavar="MODEL", help="Add a GPU of this model at the next restart."),
     ] = None,
     shared: Annotated[
         bool,
@@ -62,7 +60,7 @@ def attach_devices(
     ] = 50.0,
     at_restart: AtRestart = False,
 ) -> None:
-    """Add a network card (NIC) or a GPU to VMs.
+    """Add a NIC or GPU to VMs.
 
     If a running guest does not support hot-plug, the device is added at its next restart, and the
     output says so.
@@ -95,15 +93,13 @@ def detach_devices(
         typer.Option(
             "--nic",
             metavar="NAME",
-            help="Network card to remove, given by its port, such as web.1, or by its network.",
+            help="NIC to remove, identified by its port (such as web.1) or its network.",
         ),
     ] = None,
-    gpu: Annotated[
-        bool, typer.Option("--gpu", help="Remove the GPU, at the next restart.")
-    ] = False,
+    gpu: Annotated[bool, typer.Option("--gpu", help="Remove the GPU at the next restart.")] = False,
     at_restart: AtRestart = False,
 ) -> None:
-    """Remove a network card (NIC) or the GPU from VMs."""
+    """Remove a NIC or GPU from VMs."""
     vm_devices.check_one_device(nic is not None, gpu)
     if nic is None:
         submit_orders(names, vm_devices.detach_gpu, "changed", options)

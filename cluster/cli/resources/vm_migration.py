@@ -40,7 +40,7 @@ def migrate_vms(
         str, typer.Option("--to", metavar="HOST", help="Destination host; default: the best host.")
     ] = "",
     compression: Annotated[
-        Compression | None, typer.Option(help="Compression of the transferred memory.")
+        Compression | None, typer.Option(help="How to compress the transferred memory.")
     ] = None,
     threads: Annotated[
         int | None,
@@ -48,7 +48,7 @@ def migrate_vms(
     ] = None,
     downtime: Annotated[
         str | None,
-        typer.Option(metavar="TIME", help="Maximum planned pause of the guest, such as 300ms."),
+        typer.Option(metavar="TIME", help="Maximum planned guest downtime, such as 300ms."),
     ] = None,
     rounds: Annotated[
         int | None,
@@ -62,7 +62,7 @@ def migrate_vms(
     no_convergence: Annotated[
         NoConvergence | None,
         typer.Option(
-            help="Action if the guest changes memory faster than it can be sent: throttle the "
+            help="What to do if the guest changes memory faster than it can be sent: throttle the "
             "guest, pause it until everything is copied, or cancel the migration."
         ),
     ] = None,
@@ -77,8 +77,8 @@ def migrate_vms(
 ) -> None:
     """Live-migrate running VMs to other hosts (vMotion).
 
-    Options that you leave out default to the settings of the cluster. Afterwards,
-    'fusion migration show' lists the pre-copy rounds.
+    Options default to the cluster's settings. Afterwards, run 'fusion migration show' to see the
+    pre-copy rounds.
 
     Examples:
 
@@ -121,7 +121,7 @@ async def _check_no_host(client: RemoteConnection, name: str) -> None:
     try:
         await client.vms([name])
     except NotFound:
-        raise InvalidInput(f"{name} is a host, not a VM; write '--to {name}'") from None
+        raise InvalidInput(f"{name} is a host, not a VM; use '--to {name}'") from None
 
 
 async def _describe(
@@ -137,7 +137,7 @@ async def _describe(
             lines += forecast_lines(record) if verbose else []
         elif task_status(task) not in ENDED:
             name = task.entity_name or task.entity
-            lines.append(f"{name}: {task.kind} continues as task {task.id}")
+            lines.append(f"{name}: {task.kind} is running as task {task.id}")
     return lines
 
 

@@ -51,8 +51,8 @@ class CommonOptions:
             min=1,
             max=MAX_SHARES,
             metavar="N",
-            help=f"CPU shares, the weight under contention; {SHARES_PER_VCPU} per vCPU is "
-            "standard.",
+            help="CPU shares (relative weight under contention); the standard is "
+            f"{SHARES_PER_VCPU} per vCPU.",
         ),
     ] = None
     cpu_limit: Annotated[
@@ -85,7 +85,7 @@ class CommonOptions:
         typer.Option(
             "--numa",
             metavar="NODES",
-            help="Pin the VM to these NUMA nodes of its host, such as 0 or 0,1; or 'auto'.",
+            help="Pin the VM to these host NUMA nodes, such as 0 or 0,1; or 'auto'.",
         ),
     ] = None
     pin_cpus: Annotated[
@@ -93,7 +93,7 @@ class CommonOptions:
         typer.Option(
             "--pin-cpus",
             metavar="CPUS",
-            help="Pin the vCPUs to these physical CPUs of the host, such as 0-3,8; or 'auto'.",
+            help="Pin the vCPUs to these physical host CPUs, such as 0-3,8; or 'auto'.",
         ),
     ] = None
     #: Named like Docker's number of processors, for which it is often taken.
@@ -110,49 +110,52 @@ class CommonOptions:
         typer.Option(
             "--virtual-nodes",
             metavar="N",
-            help="Number of NUMA nodes that the guest sees (vNUMA), from its next start; or "
-            "'auto'.",
+            help="Number of NUMA nodes that the guest sees (vNUMA), or 'auto'; takes effect at "
+            "the next start.",
         ),
     ] = None
     on_guest_fault: Annotated[
         GuestFaultResponse | None,
-        typer.Option(help="Action of the host when the guest hangs or crashes (VM monitoring)."),
+        typer.Option(help="What the host does if the guest hangs or crashes (VM monitoring)."),
     ] = None
     disk_timeout: Annotated[
         str | None,
         typer.Option(
             metavar="TIME",
-            help="Longest wait for storage that the guest survives, such as 180s; or 'none'.",
+            help="How long the guest can survive without storage, such as 180s; or 'none'.",
         ),
     ] = None
     ha: Annotated[
         bool | None,
         typer.Option(
-            "--ha/--no-ha", help="Restart it elsewhere if its host dies; new VMs have HA."
+            "--ha/--no-ha", help="Restart the VM elsewhere if its host dies; enabled for new VMs."
         ),
     ] = None
     autostart: Annotated[
         bool | None,
         typer.Option(
             "--autostart/--no-autostart",
-            help="Without HA, start it again when its own host has rebooted (onboot).",
+            help="Without HA, start the VM again after its own host reboots (onboot).",
         ),
     ] = None
     autostart_delay: Annotated[
         str | None,
-        typer.Option(metavar="TIME", help="Time from the return of its host until its autostart."),
+        typer.Option(
+            metavar="TIME",
+            help="How long to wait after the host is back before autostarting the VM.",
+        ),
     ] = None
     boot_needs: Annotated[
         str | None,
         typer.Option(
             metavar="VMS",
-            help="VMs that its guest waits for after a boot, such as db,dc-*; or 'none'.",
+            help="VMs that the guest waits for after booting, such as db,dc-*; or 'none'.",
         ),
     ] = None
     boot_needs_timeout: Annotated[
         str | None,
         typer.Option(
-            metavar="TIME", help="Time until the guest gives up waiting for them; or 'none'."
+            metavar="TIME", help="How long the guest waits for them before giving up; or 'none'."
         ),
     ] = None
     disk: Annotated[
@@ -163,7 +166,7 @@ class CommonOptions:
         DiskDevice | None,
         typer.Option(
             case_sensitive=False,
-            help="Type of the disk controller, which determines the CPU cost of I/O in Dom0.",
+            help="Disk controller type, which determines the CPU cost of I/O in Dom0.",
         ),
     ] = None
     guest: Annotated[
@@ -208,16 +211,16 @@ class CreateOptions:
         str | None,
         typer.Option(
             metavar="SIZE",
-            help="Memory that the guest has filled, such as 3GiB or 80%. Default: that of the "
-            "profile, or half without one.",
+            help="Memory in use by the guest, such as 3GiB or 80%. Default: the profile's value, "
+            "or half if there is no profile.",
         ),
     ] = None
     memory_profile: Annotated[
         str | None,
         typer.Option(
             metavar="PROFILE",
-            help="Content and write rates of the memory: a packaged profile such as database, or "
-            "one of the datacenter file. Default: none, so the guest writes nothing.",
+            help="Memory contents and write rates: a packaged profile such as database, or one "
+            "from the datacenter file. Default: none, so the guest doesn't write to memory.",
         ),
     ] = None
     percent: Annotated[
@@ -225,13 +228,11 @@ class CreateOptions:
         typer.Option(
             parser=percentage,
             metavar="P",
-            help="CPU load of the guest, in per cent of its vCPUs.",
+            help="Guest CPU load, as a percentage of its vCPUs.",
         ),
     ] = 10.0
-    boot: Annotated[str, typer.Option(metavar="TIME", help="Boot time of the guest.")] = "10s"
-    shutdown: Annotated[str, typer.Option(metavar="TIME", help="Shutdown time of the guest.")] = (
-        "5s"
-    )
+    boot: Annotated[str, typer.Option(metavar="TIME", help="Guest boot time.")] = "10s"
+    shutdown: Annotated[str, typer.Option(metavar="TIME", help="Guest shutdown time.")] = "5s"
 
 
 @dataclass(frozen=True)
@@ -247,10 +248,10 @@ class SetOptions:
     at_restart: AtRestart = False
     hibernate_at: Annotated[
         list[str] | None,
-        typer.Option(metavar="TIME", help=f"Time at which the VM hibernates, {_TIMES}"),
+        typer.Option(metavar="TIME", help=f"When to hibernate the VM, {_TIMES}"),
     ] = None
     wake_at: Annotated[
-        list[str] | None, typer.Option(metavar="TIME", help=f"Time at which the VM wakes, {_TIMES}")
+        list[str] | None, typer.Option(metavar="TIME", help=f"When to wake the VM, {_TIMES}")
     ] = None
     idle: Annotated[
         str | None,
@@ -264,14 +265,14 @@ class SetOptions:
         typer.Option(
             parser=percentage,
             metavar="P",
-            help="CPU load in per cent below which the VM counts as idle.",
+            help="The VM counts as idle below this CPU load, in percent.",
         ),
     ] = None
     wake_on_request: Annotated[
         WakeOnRequest | None,
         typer.Option(
-            help="Wake the VM at the first request of a client. 'always' also wakes it after "
-            "'fusion vm hibernate'."
+            help="Wake the VM on the first client request. 'always' also wakes it after 'fusion "
+            "vm hibernate'."
         ),
     ] = None
 
@@ -297,8 +298,5 @@ def explain_cpus(cpus: str | None) -> None:
     """Print the effect of ``--cpus``, which looks like a number of vCPUs."""
     count = len(binding(None, None, cpus, None).cpus)
     if count:
-        wish = f"for {cpus} vCPUs, give '--vcpus {cpus}'" if count == 1 else COUNT_OF_VCPUS
-        output.note(
-            f"--cpus pins vCPUs to physical processor{'s' * (count > 1)} {cpus} of their host; "
-            f"{wish}"
-        )
+        wish = f"for {cpus} vCPUs, use '--vcpus {cpus}'" if count == 1 else COUNT_OF_VCPUS
+        output.note(f"--cpus pins vCPUs to physical host CPU{'s' * (count > 1)} {cpus}; {wish}")

@@ -26,9 +26,7 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError
 from fusion.units import format_count, format_duration, format_size
 
-snapshots = typer.Typer(
-    help="Create, restore, list and delete snapshots of a VM.", no_args_is_help=True
-)
+snapshots = typer.Typer(help="Create, restore, list and delete VM snapshots.", no_args_is_help=True)
 
 Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or ID of the VM.")]
 Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the snapshot.")]
@@ -44,7 +42,7 @@ def create_snapshot(
     name: Name,
     options: SubmitOptions,
     memory: Annotated[
-        bool, typer.Option("--memory", help="Include the memory of the VM, which must be running.")
+        bool, typer.Option("--memory", help="Include the VM's memory; the VM must be running.")
     ] = False,
     consistent: Annotated[
         bool,
@@ -60,7 +58,7 @@ def create_snapshot(
             client, vm, name, memory=memory, consistent=consistent
         )
         if consistent and memory:
-            output.note("--consistent was ignored: the snapshot includes the memory of the guest")
+            output.note("--consistent was ignored: the snapshot includes guest memory")
         elif consistent:
             rows = await operations.list_snapshots(client, vm)
             if any(row["name"] == name and not row["consistent"] for row in rows):
@@ -85,8 +83,8 @@ def restore_snapshot(
 ) -> None:
     """Revert a VM to a snapshot; everything written since then is lost.
 
-    If the snapshot includes memory, the VM continues from that moment. Otherwise, the VM must be
-    stopped first.
+    If the snapshot includes memory, the VM resumes from that point. Otherwise, you must stop the VM
+    first.
     """
     order = partial(operations.restore_snapshot, name=name, without_memory=without_memory)
     submit_timed("vm", [vm], order, f"reverted to snapshot {name} in", options)
@@ -102,7 +100,7 @@ def delete_snapshot(vm: Vm, name: Name, options: SubmitOptions) -> None:
 
 @snapshots.command("list")
 def list_snapshots(vm: Vm, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the snapshots of a VM as a tree."""
+    """List a VM's snapshots as a tree."""
     found = ask(datacenter, lambda client: operations.list_snapshots(client, vm))
     if json:
         output.document({"snapshots": found})
@@ -136,7 +134,7 @@ def confirm_loss_of_snapshots(vms: Sequence[str], datacenter: str | None) -> Non
     found = {vm: count for vm, count in ask(datacenter, question).items() if count}
     if found:
         named = ", ".join(f"{vm} ({format_count(n, 'snapshot')})" for vm, n in found.items())
-        typer.confirm(f"Delete with all snapshots: {named}?", abort=True, err=True)
+        typer.confirm(f"Delete {named}, including all snapshots?", abort=True, err=True)
 
 
 def _tree(found: Sequence[Row]) -> list[tuple[int, Row]]:

@@ -33,17 +33,17 @@ vms.add_typer(snapshots, name="snapshot")
 
 Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or ID of the VM.")]
 Vms = Annotated[list[str], typer.Argument(metavar="VM...", help="Names or IDs of the VMs.")]
-_MODES = "safe: shut down the guest OS first. force: power off at once."
+_MODES = "safe: shut down the guest OS first. force: power off immediately."
 
 
 @vms.command("list")
 def list_vms(
     cluster: InCluster = "",
-    host: Annotated[str, typer.Option(metavar="HOST", help="Only the VMs on this host.")] = "",
+    host: Annotated[str, typer.Option(metavar="HOST", help="Only show VMs on this host.")] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the VMs."""
+    """List VMs."""
     found = ask(datacenter, lambda client: client.vms(cluster=cluster, host=host))
     if json:
         output.document({"vms": [vm_row(vm) for vm in found]})
@@ -95,7 +95,7 @@ def reboot_vms(
 @vms.command("pause")
 @submits_tasks
 def pause_vms(names: Vms, options: SubmitOptions) -> None:
-    """Pause VMs: they keep their memory and use no CPU."""
+    """Pause VMs; they stay in memory but don't use any CPU."""
     submit_orders(names, operations.pause_vm, "paused", options)
 
 
@@ -109,14 +109,14 @@ def resume_vms(names: Vms, options: SubmitOptions) -> None:
 @vms.command("hibernate")
 @submits_tasks
 def hibernate_vms(names: Vms, options: SubmitOptions) -> None:
-    """Hibernate (suspend to disk) running VMs, which frees their hosts."""
+    """Hibernate running VMs (suspend to disk), freeing their host resources."""
     submit_orders(names, operations.hibernate_vm, "hibernated", options)
 
 
 @vms.command("wake")
 @submits_tasks
 def wake_vms(names: Vms, options: SubmitOptions) -> None:
-    """Wake hibernated VMs on any host with capacity; they continue where they were."""
+    """Wake hibernated VMs on any host with capacity; they resume where they left off."""
     submit_orders(names, operations.wake_vm, "awake", options)
 
 

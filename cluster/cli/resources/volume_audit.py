@@ -19,7 +19,7 @@ _NAMED = 5
 def audit_volumes(datacenter: DatacenterName = None, json: Json = False) -> None:
     """Check that the VRM, arrays and hosts agree on attachments, sizes, limits and swap files.
 
-    The exit code is 1 if they differ, or if one of them does not answer.
+    Exits 1 if they disagree, or if any of them doesn't respond.
     """
     audit = ask(datacenter, operations.audit_volumes)
     if json:
@@ -43,7 +43,7 @@ def _show(audit: Row) -> None:
     if changing:
         more = len(changing) - _NAMED
         names = ", ".join(changing[:_NAMED]) + (f" and {more} more" if more > 0 else "")
-        output.sentence(f"Skipped, because they are being changed: {names}.")
+        output.sentence(f"Skipped because they are being modified: {names}.")
     output.sentence(
         f"{_count(audit['volumes'], 'volume')} compared with {_count(audit['arrays'], 'array')} "
         f"and {_count(audit['hosts'], 'host')}: {_count(len(found), 'difference')}."

@@ -39,7 +39,7 @@ def limit_volume(
             "--total-iops",
             metavar="N",
             min=1,
-            help="Maximum read and write operations per second, together.",
+            help="Maximum combined read and write operations per second.",
         ),
     ] = None,
     read_rate: Annotated[
@@ -57,7 +57,7 @@ def limit_volume(
     total_rate: Annotated[
         str,
         typer.Option(
-            "--total-rate", metavar="RATE", help="Maximum read and write throughput, together."
+            "--total-rate", metavar="RATE", help="Maximum combined read and write throughput."
         ),
     ] = "",
     weight: Annotated[
@@ -67,14 +67,14 @@ def limit_volume(
             metavar="N",
             min=LEAST_WEIGHT,
             max=MOST_WEIGHT,
-            help="I/O shares: the weight of the volume when the array is overloaded. Default: "
+            help="I/O shares: the volume's relative weight when the array is overloaded. Default: "
             "unchanged.",
         ),
     ] = None,
 ) -> None:
-    """Set the IOPS and throughput limits (QoS) of a volume, even while its VM runs.
+    """Set a volume's IOPS and throughput limits (QoS), even while its VM is running.
 
-    The new limits replace all earlier ones. Without options, all limits are removed.
+    The new limits replace all existing ones. With no options, all limits are removed.
     """
     limits = operations.volume_limits(
         read_iops=read_iops,
@@ -127,9 +127,9 @@ def load_volume(
         ),
     ] = "",
 ) -> None:
-    """Set the I/O load that guests put on a volume; without options, the load is removed.
+    """Set the guest I/O load on a volume; with no options, the load is removed.
 
-    On the first volume of a VM, this load replaces the VM's own disk load.
+    On a VM's first volume, this overrides the VM's own disk load.
     """
     load = operations.volume_load(iops=iops, rate=rate or None, reads=reads, profile=profile)
     order = partial(operations.load_volume, load=load)

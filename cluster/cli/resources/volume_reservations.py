@@ -36,9 +36,8 @@ def show_reservation(
         typer.Option(
             "--key",
             metavar="KEY",
-            help="Key to register or to preempt, such as 0x2a; default: the number of the VM, or "
-            "the key of the holder. If all registered VMs are holders, 0 preempts all the "
-            "others.",
+            help="Key to register or preempt, such as 0x2a; default: the VM's number, or the "
+            "holder's key. If all registered VMs are holders, 0 preempts all the others.",
         ),
     ] = "",
     kind: Annotated[
@@ -46,18 +45,20 @@ def show_reservation(
         typer.Option(
             "--type",
             metavar="TYPE",
-            help=f"Type to reserve, preempt or release: {', '.join(ReservationType)}. "
-            "Default: the first of these, or the type that the holder has.",
+            help=f"Reservation type to reserve, preempt or release: {', '.join(ReservationType)}. "
+            "Default: the first of these, or the holder's type.",
         ),
     ] = None,
     victim: Annotated[
         str,
-        typer.Option("--victim", metavar="VM", help="VM to preempt, instead of giving its key."),
+        typer.Option(
+            "--victim", metavar="VM", help="VM to preempt, instead of specifying its key."
+        ),
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show the SCSI-3 persistent reservation of a shared volume, or have a guest change it."""
+    """Show a shared volume's SCSI-3 persistent reservation, or have a guest change it."""
     operations.check_options(action, key, kind, victim)
     if action is None:
         row = ask(datacenter, lambda client: operations.read_reservation(client, volume))
@@ -76,7 +77,7 @@ def _print(row: Row) -> None:
     kind, members = row["type"], row["members"]
     holder = row["holder"] or "all registered VMs"
     if row["holder"] and not any(each["holder"] for each in members):
-        holder += ", which has lost the volume; a registered VM can preempt it"
+        holder += ", which no longer has the volume; a registered VM can preempt it"
     state = f"{kind} reservation, held by {holder}" if kind else "no reservation"
     output.sentence(f"{row['name'] or row['volume']}: {state}")
     keys = [f"{each['key']:#x}" if each["key"] else "-" for each in members]

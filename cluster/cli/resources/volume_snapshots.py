@@ -17,7 +17,7 @@ from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from fusion.units import format_duration, format_size
 
 snapshots = typer.Typer(
-    help="Create, list and delete snapshots of single volumes.", no_args_is_help=True
+    help="Create, list and delete snapshots of individual volumes.", no_args_is_help=True
 )
 
 Name = Annotated[str, typer.Argument(metavar="NAME", help="Name of the snapshot.")]
@@ -50,7 +50,7 @@ def list_snapshots(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the snapshots of single volumes, oldest first."""
+    """List snapshots of individual volumes, oldest first."""
     rows = ask(datacenter, lambda client: operations.list_volume_snapshots(client, volume))
     if json:
         output.document({"snapshots": rows})
@@ -63,7 +63,7 @@ def list_snapshots(
         Column("SIZE", [_size(row["stored_bytes"]) for row in rows], right=True),
     ]
     owner = f"Volume {volume} has" if volume else "Volumes have"
-    tables.show(output.console(), columns, f"{owner} no snapshots of their own.")
+    tables.show(output.console(), columns, f"{owner} no volume-level snapshots.")
 
 
 def _size(size_bytes: int | None) -> str:

@@ -34,12 +34,12 @@ volumes.command("reservation")(show_reservation)
 @volumes.command("list")
 def list_volumes(
     vm: Annotated[
-        str, typer.Option("--vm", help="Only the volumes of this VM.", metavar="VM")
+        str, typer.Option("--vm", help="Only show this VM's volumes.", metavar="VM")
     ] = "",
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the volumes with their VMs, used space, I/O loads and limits."""
+    """List volumes with their VMs, used space, I/O load and limits."""
     found = ask(datacenter, lambda client: operations.list_volumes(client, vm))
     rows = [operations.volume_row(volume) for volume in found]
     if json:
@@ -77,7 +77,7 @@ def create_volume(
         typer.Option(
             "--from",
             metavar="SOURCE",
-            help="Copy the data of VOLUME or VOLUME/SNAPSHOT, or of the first disk of a VM or "
+            help="Copy the data from VOLUME or VOLUME/SNAPSHOT, or from the first disk of a VM or "
             "TEMPLATE.",
         ),
     ] = "",
@@ -85,8 +85,8 @@ def create_volume(
         str,
         typer.Option(
             "--datastore",
-            help="Datastore for the volume; default: the datastore of the source, or else the "
-            "first one.",
+            help="Datastore for the volume; default: the source's datastore if there is one, "
+            "otherwise the first datastore.",
             metavar="DATASTORE",
         ),
     ] = "",
@@ -97,7 +97,8 @@ def create_volume(
     shared: Annotated[
         bool,
         typer.Option(
-            "--shared", help="Allow several VMs to attach the volume at once (multi-writer)."
+            "--shared",
+            help="Allow several VMs to attach the volume at the same time (multi-writer).",
         ),
     ] = False,
 ) -> None:
@@ -120,7 +121,7 @@ def attach_volume(
     vm: Annotated[str, typer.Argument(metavar="VM", help="Name or ID of the VM.")],
     options: SubmitOptions,
 ) -> None:
-    """Attach a volume to a running or stopped VM; a shared volume can have several VMs."""
+    """Attach a volume to a running or stopped VM; several VMs can attach a shared volume."""
     order = partial(operations.attach_volume, vm=vm)
     submit_order(volume, order, f"attached to {vm}", options)
 
@@ -140,7 +141,7 @@ def detach_volume(
         bool,
         typer.Option(
             "--drop-snapshots",
-            help="Detach even if snapshots of the VM include the volume. The volume is removed "
+            help="Detach even if the VM's snapshots include the volume. The volume is removed "
             "from those snapshots, and its earlier states are lost.",
         ),
     ] = False,
@@ -163,9 +164,9 @@ def resize_volume(
     ],
     options: SubmitOptions,
 ) -> None:
-    """Expand a volume; a running guest sees the new size at once."""
+    """Expand a volume; a running guest sees the new size immediately."""
     order = partial(operations.resize_volume, size_bytes=values.size(size, "SIZE"))
-    submit_order(volume, order, f"enlarged to {size}", options)
+    submit_order(volume, order, f"expanded to {size}", options)
 
 
 volumes.command("limit")(limit_volume)
@@ -198,7 +199,7 @@ def migrate_volume(
     datastore: Annotated[str, typer.Argument(metavar="DATASTORE", help="Destination datastore.")],
     options: SubmitOptions,
 ) -> None:
-    """Move a volume to another datastore or array, even while its VM runs (Storage vMotion)."""
+    """Move a volume to another datastore or array, even while in use (Storage vMotion)."""
     order = partial(operations.migrate_volume, datastore=datastore)
     submit_order(volume, order, f"moved to {datastore}", options)
 

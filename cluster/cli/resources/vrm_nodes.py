@@ -11,13 +11,13 @@ from cluster.cli.terminal.client import ask_parties
 from cluster.cli.terminal.options import DatacenterName, Json
 
 vrm_nodes = typer.Typer(
-    help="Show and switch over the management server (VRM) and its standby.", no_args_is_help=True
+    help="Show the management server (VRM), or switch over to its standby.", no_args_is_help=True
 )
 
 
 @vrm_nodes.command("status")
 def status(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show the active node, the standby with its replication lag, and the last switchover."""
+    """Show the active and standby nodes, replication lag and last switchover."""
     pair_nodes.show_state(ask_parties(find_living(datacenter), vrm_status), json=json)
 
 

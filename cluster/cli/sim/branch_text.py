@@ -60,7 +60,7 @@ def _branch(comparison: BranchComparison, label: str) -> Iterator[str]:
 
 def _table(differing: Sequence[Sequence[ComparedFigure]], width: int) -> Iterator[str]:
     """Yield a table with a row for each figure, in several parts if it is too wide."""
-    figures = Column("FIGURE", [row[0].key.title for row in differing])
+    figures = Column("MEASUREMENT", [row[0].key.title for row in differing])
     rest = [Column("ORIGINAL", [_original(row) for row in differing], right=True)]
     branches = list(zip(*differing, strict=True))
     if len(branches) == 1:

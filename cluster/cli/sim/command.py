@@ -51,14 +51,12 @@ def sim(
     ] = None,
     seed: Annotated[
         int | None,
-        typer.Option(
-            min=0, metavar="N", help="Seed for all random choices; default: the seed in the file."
-        ),
+        typer.Option(min=0, metavar="N", help="Random seed; default: the seed in the file."),
     ] = None,
     seeds: Annotated[
         str | None,
         typer.Option(
-            metavar=SEEDS_METAVAR, help=f"Simulate one run for each seed, in parallel; {SEEDS_HELP}"
+            metavar=SEEDS_METAVAR, help=f"Simulate one run per seed, in parallel; {SEEDS_HELP}"
         ),
     ] = None,
     faults: Annotated[
@@ -73,7 +71,7 @@ def sim(
         str | None,
         typer.Option(
             metavar="TIME",
-            help="Also perform random operations, such as starts and migrations, with this mean "
+            help="Also perform random operations, such as starts and migrations, at this mean "
             "interval, such as 5s. Default: none.",
         ),
     ] = None,
@@ -82,8 +80,8 @@ def sim(
         typer.Option(
             metavar="MIX",
             help="With --orders: the operations to focus on. images: hibernation, snapshots, "
-            "clones, volumes and exports. loads, limits: disk loads and their limits. "
-            "sharing, storage: shared volumes, and also datastores. pairs: fault tolerance. "
+            "clones, volumes and exports. loads, limits: disk loads and their limits. sharing: "
+            "shared volumes. storage: shared volumes and datastores. pairs: fault tolerance. "
             "memory: resizing VMs. hosts: adding and removing hosts. rolls: rolling maintenance. "
             "everything: all kinds, at both sites. Default: a general mix.",
         ),
@@ -91,13 +89,13 @@ def sim(
     skip_quiet: SkipQuiet = False,
     jobs: SeedJobs = None,
     ray_address: RayAddress = None,
-    log: Annotated[bool, typer.Option("--log", help="Print every event of the run.")] = False,
+    log: Annotated[bool, typer.Option("--log", help="Print every event in the run.")] = False,
     out: Annotated[
         Path | None,
         typer.Option(
             metavar="DIR",
-            help="Record the run in this folder, as a manifest and tables; with --seeds, in one "
-            "subfolder for each run.",
+            help="Record the run in this folder, as a manifest and tables; with --seeds, each run "
+            "gets its own subfolder.",
         ),
     ] = None,
     platform: PlatformName = None,
@@ -109,9 +107,9 @@ def sim(
 ) -> int:
     """Simulate a datacenter in virtual time, with faults and failovers.
 
-    The simulation runs the same host agents and VRM as a live datacenter, and the same seed gives
-    the same run. If an invariant is violated or a run fails, the command exits 1 and prints how to
-    repeat that run.
+    The simulation runs the same host agents and VRM as a live datacenter, and the same seed always
+    gives the same run. If an invariant is violated or a run fails, the command prints how to
+    reproduce that run and exits 1.
     """
     with lasting_imports():
         from cluster.cli.sim import many_runs, single_run
@@ -121,15 +119,17 @@ def sim(
 
     many = None if seeds is None else parse_seeds(seeds)
     if many is None and jobs is not None:
-        raise InvalidInput("--jobs: a single run uses one process; give --seeds A..B as well")
+        raise InvalidInput(
+            "--jobs: requires --seeds A..B, because a single run uses only one process"
+        )
     if many is None and ray_address is not None:
         raise InvalidInput(
-            "--ray-address: a single run uses one process; give --seeds A..B as well"
+            "--ray-address: requires --seeds A..B, because a single run uses only one process"
         )
     if many is not None and seed is not None:
-        raise InvalidInput("--seed and --seeds exclude each other; give one of them")
+        raise InvalidInput("--seed and --seeds can't be used together")
     if many is not None and log:
-        raise InvalidInput("--log: only for a single run; give --seed N instead of --seeds")
+        raise InvalidInput("--log: only works with a single run; use --seed N instead of --seeds")
     automations = read_automations(balancing, power_management)
     arguments = RunArguments(
         source,
@@ -147,7 +147,7 @@ def sim(
     if out is not None:
         new_folder(out)
     if duration is None:
-        output.note(f"simulating {DURATION}; --for sets another duration")
+        output.note(f"simulating {DURATION}; use --for to change the duration")
     if many is not None:
         with ray_nodes(ray_address, jobs) as nodes:
             return many_runs.run_many(
@@ -182,16 +182,16 @@ class RunArguments:
 
         if self.faults not in (None, "random", "aimed", "none"):
             raise InvalidInput(
-                f"--faults: {self.faults!r} is unknown; write random, aimed or none, "
-                "or leave it out for the faults in the file"
+                f"--faults: unknown value {self.faults!r}; use random, aimed or none, or omit it "
+                "to use the faults in the file"
             )
         for_s = _time(self.duration, "--for", "10m or 24h")
         orders_every_s = None if self.orders is None else _time(self.orders, "--orders", "5s")
         if self.orders_for is not None and self.orders is None:
-            raise InvalidInput("--orders-for: give --orders TIME as well")
+            raise InvalidInput("--orders-for: requires --orders TIME")
         if self.orders_for is not None and self.orders_for not in MIXES:
             raise InvalidInput(
-                f"--orders-for: {self.orders_for!r} is unknown; write {' or '.join(MIXES)}"
+                f"--orders-for: unknown value {self.orders_for!r}; use {' or '.join(MIXES)}"
             )
         replaced = {} if self.platform is None else {"platform": self.platform}
         datacenter = load(
@@ -258,7 +258,8 @@ def _warn_of_short_time(request: RunRequest) -> None:
     if plan is not None and plan.heal_s >= request.for_s:
         rest = format_duration(plan.heal_s)
         output.warning(
-            f"--for: too short for faults, since the last {rest} of a run are left for recovery"
+            f"--for: too short for faults, because the last {rest} of a run is reserved for "
+            "recovery"
         )
     options = ["--orders"] if request.orders_every_s is not None else []
     options += ["--faults aimed"] if request.aimed_faults else []
@@ -266,12 +267,13 @@ def _warn_of_short_time(request: RunRequest) -> None:
         rest = format_duration(request.for_s - orders_until_s(request))
         what = " and ".join(options)
         output.warning(
-            f"--for: too short for {what}, since the last {rest} of a run are left for recovery"
+            f"--for: too short for {what}, because the last {rest} of a run is reserved for "
+            "recovery"
         )
 
 
 def _time(written: str, option: str, example: str) -> float:
     time_s = values.duration(written, option)
     if time_s <= 0:
-        raise InvalidInput(f"{option}: {written} is too short; write for example {example}")
+        raise InvalidInput(f"{option}: {written} is too short; try {example}, for example")
     return time_s

@@ -56,7 +56,7 @@ def _lines(record: LiveRecord, outcome: RunOutcome, comparison: LiveComparison |
     requests, faults = kinds[SentRequest], kinds[AddedFault]
     counted = f"{format_count(requests, 'request')}, {format_count(faults, 'fault')}"
     name, lasted = record.request.datacenter.name, format_duration(outcome.simulated_s)
-    lines = [f"{name}: {lasted} repeated, with {counted}", f"digest {outcome.digest}"]
+    lines = [f"{name}: replayed {lasted}, with {counted}", f"digest {outcome.digest}"]
     lines += [f"violation of {sentence(finding)}" for finding in outcome.violations]
     if outcome.failure is not None:
         lines.append(f"the run failed at {outcome.failure.at_s:.3f} s: {outcome.failure.text}")

@@ -30,7 +30,7 @@ def replay(
         str | None,
         typer.Option(
             metavar="TIME",
-            help="Emulated time at which the branches leave the recorded run, such as 55s.",
+            help="Emulated time at which to branch off from the recorded run, such as 55s.",
         ),
     ] = None,
     then: Annotated[
@@ -53,7 +53,7 @@ def replay(
         Path | None,
         typer.Option(
             metavar="DIR",
-            help="Record the branches, or the repeated run of a live datacenter, in this folder.",
+            help="Record the branches, or the replay of a live datacenter, in this folder.",
         ),
     ] = None,
     jobs: Annotated[
@@ -64,15 +64,16 @@ def replay(
     ] = None,
     json: Json = False,
 ) -> int:
-    """Repeat a recorded run, or try what-if changes to it.
+    """Replay a recorded run, or try what-if changes on it.
 
-    Without changes, the command checks that the run is identical (has the same digest), and exits 1
-    if it is not.
+    Without changes, the command checks that the replay is identical (has the same digest), and
+    exits 1 if it isn't.
 
-    With --then or --without, the run is repeated up to a point in time, and continues from there as
-    a branch with your changes. Each branch is compared with the recorded run.
+    With --then or --without, the run is replayed up to a point in time, then branches off with your
+    changes. Each branch is compared with the recorded run.
 
-    The run of a live datacenter is repeated as a simulation, and the hosts of its VMs are compared.
+    A live datacenter's run is replayed as a simulation, and the resulting VM placement is compared
+    with the original.
     """
     from cluster.cli.sim.branch import BranchArguments, run_branches
     from cluster.cli.sim.live_replay import repeat_live
@@ -109,9 +110,7 @@ def _repeat(folder: Path, *, json: bool) -> int:
         stopped = interrupted()
     outcome, expected = repeated.outcome, repeated.expected_digest
     if outcome.failure is not None and outcome.failure.is_of_machine:
-        raise Aborted(
-            f"the repetition ended at {outcome.simulated_s:.3f} s: {outcome.failure.text}"
-        )
+        raise Aborted(f"the replay stopped at {outcome.simulated_s:.3f} s: {outcome.failure.text}")
     if json:
         output.document(
             {

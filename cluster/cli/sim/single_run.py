@@ -120,7 +120,7 @@ def _print_problems(
     for finding in outcome.violations:
         print(f"{output.red('violation', stream)} of {sentence(finding)}", file=stream)
         if finding.events:
-            print(f"  last events of {', '.join(finding.entities) or 'the run'}:", file=stream)
+            print(f"  last events for {', '.join(finding.entities) or 'the run'}:", file=stream)
         for event in finding.events:
             print(f"  {event}", file=stream)
     if outcome.failure is not None:
@@ -129,7 +129,7 @@ def _print_problems(
         print(f"the run {failed} at {failure.at_s:.3f} s: {failure.text}", file=stream)
         for number, entry in enumerate(journal.last(EVENTS_KEPT)):
             if number == 0:
-                print("  last events of the run:", file=stream)
+                print("  last events in the run:", file=stream)
             print(f"  {entry}", file=stream)
     if not outcome.sound:
         print(f"replay: {arguments.replay_command(outcome.seed)}", file=stream, flush=True)

@@ -56,10 +56,12 @@ def availability_lines(measures: Availability) -> Iterator[str]:
     if measures.failover_s or measures.gave_up or measures.rto_s:
         yield from _labelled("failovers", _failovers(measures))
     if waited_s := measures.pools_waited_s:
-        text = f"stalled or blocked for {_time(waited_s)}; VMs that waited count as running"
+        text = f"stalled or blocked for {_time(waited_s)}; waiting VMs are counted as running"
         yield from _labelled("pools", text)
     if measures.lost_volumes:
-        yield from _labelled("lost", f"{format_count(measures.lost_volumes, 'volume')}, for good")
+        yield from _labelled(
+            "lost", f"{format_count(measures.lost_volumes, 'volume')}, permanently"
+        )
     if measures.counts.at_worst.due:
         yield from _labelled("clients", _clients(measures))
 
@@ -101,7 +103,7 @@ def _facts(cluster: ClusterMeasures) -> Iterator[tuple[str, str]]:
             if cluster.migrations.returns
             else ""
         )
-        yield "balancing", f"{moved}{back}"
+        yield "DRS", f"{moved}{back}"
 
 
 def _states(cluster: ClusterMeasures) -> str:
@@ -118,10 +120,10 @@ def _states(cluster: ClusterMeasures) -> str:
         f"{state} {format_percent(share, 1)}" for state, share in ordered if share >= LEAST_SHARE
     ]
     if not shown:
-        return "all are meant to be off" if off_s else "none"
+        return "all are intentionally off" if off_s else "none"
     text = ", ".join([f"{shown[0]} of the time", *shown[1:]])
     has_left_out = sum(off_s.values()) >= LEAST_SHARE * total_s
-    return f"{text}; not counted: VMs that are meant to be off" if has_left_out else text
+    return f"{text}; excludes VMs that are intentionally off" if has_left_out else text
 
 
 def _services(measures: Sequence[ServiceMeasures]) -> str:
@@ -155,7 +157,7 @@ def _failovers(measures: Availability) -> str:
             f"{_time(longest_s)}"
         )
     if measures.rto_s and measures.rto_s > measures.percentile_s(100):
-        found.append(f"an outage without a finished failover lasted {_time(measures.rto_s)}")
+        found.append(f"an outage with no completed failover lasted {_time(measures.rto_s)}")
     if measures.gave_up:
         found.append(f"{format_count(measures.gave_up, 'VM')} did not recover")
     found.append(f"failover after a single host failure takes at most {_time(measures.bound_s)}")
@@ -163,11 +165,13 @@ def _failovers(measures: Availability) -> str:
 
 
 def _answers(counts: RequestCounts) -> str:
-    text = f"{counts.answered:,} of {counts.due:,} requests answered"
+    text = f"{counts.answered:,} of {counts.due:,} requests got a response"
     if counts.unsent:
-        text += f" ({counts.failed:,} failed, {counts.unsent:,} not sent while clients waited)"
+        text += (
+            f" ({counts.failed:,} failed, {counts.unsent:,} not sent because clients were waiting)"
+        )
     if counts.pending:
-        text += f", and {counts.pending:,} more still waiting"
+        text += f", and {counts.pending:,} more still pending"
     return text
 
 
@@ -175,12 +179,12 @@ def _clients(measures: Availability) -> str:
     lost, durable = measures.read_back.lost, measures.read_back.lost_durable
     parts = [
         _answers(measures.counts),
-        f"longest time without an answer {_time(measures.longest_gap_s)}",
+        f"longest gap between responses {_time(measures.longest_gap_s)}",
         f"{format_count(lost, 'acknowledged entry')} lost, {durable:,} of them from disk"
         if lost
         else "no acknowledged data lost",
     ]
     if measures.read_back.unread:
         unread = format_count(measures.read_back.unread, "VM")
-        parts.append(f"the data of {unread} could not be read at the end")
+        parts.append(f"data on {unread} could not be read at the end")
     return "; ".join(parts)

@@ -58,9 +58,9 @@ class StudyArguments(NamedTuple):
         except InvalidInput as mistake:
             raise InvalidInput(f"--for: {mistake}") from None
         if until_s <= 0:
-            raise InvalidInput(f"--for: {self.duration} is too short; write for example 24h")
+            raise InvalidInput(f"--for: {self.duration} is too short; try 24h, for example")
         if until_s > _LONGEST_S:
-            raise InvalidInput(f"--for: {self.duration} is too long; write at most 3650d")
+            raise InvalidInput(f"--for: {self.duration} is too long; the maximum is 3650d")
         return until_s
 
     @property

@@ -49,26 +49,24 @@ def study(
 ) -> int:
     """Plan capacity, and compare placement policies and energy use.
 
-    A study computes only loads and placement, so a day of a thousand hosts takes about a second.
-    For failures and their consequences, use 'fusion sim'.
+    A study only computes loads and placement, so one day with a thousand hosts takes about a
+    second. To simulate failures and their effects, use 'fusion sim'.
     """
     if faults is not None:
         raise InvalidInput(
-            "--faults: a study simulates no faults; use 'fusion sim' for their effects, or --lose "
-            "to see which VMs fit after a failure"
+            "--faults: a study doesn't simulate faults; use 'fusion sim' to see their effects, or "
+            "--lose to see which VMs fit after a failure"
         )
     if not tariff and (decimal_mark, date_order) != (None, None):
-        raise InvalidInput("--decimal-mark, --date-order: there is no table; add --tariff FILE")
+        raise InvalidInput("--decimal-mark, --date-order: these options require --tariff FILE")
     if into is not None and len(into) > 1:
         designs = " ".join(f"--compare {file}" for file in into)
         raise InvalidInput(
-            "--into: give it only once; to compare designs, give each file base and replaces, and "
-            f"run: fusion chaos survey {source} --quick {designs}"
+            "--into: can only be specified once; to compare designs, add the base and replaces "
+            f"keys to each file and run: fusion chaos survey {source} --quick {designs}"
         )
     if must_fit and not lose and not into:
-        raise InvalidInput(
-            "--must-fit: only with --lose or --into; add for example --lose host:any"
-        )
+        raise InvalidInput("--must-fit: requires --lose or --into; for example, --lose host:any")
     return carry_out(
         StudyArguments(
             source=source,

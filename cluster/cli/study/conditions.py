@@ -42,11 +42,11 @@ def parse_limits(written: Sequence[str]) -> Limits:
         kind = next((kind for kind, names in _NAMES.items() if key in names), None)
         if kind is None:
             raise InvalidInput(
-                f"--limit: {name.strip()!r} is unknown; there are {', '.join(_NAMES)}, for example "
-                "memory=80%"
+                f"--limit: unknown limit {name.strip()!r}; choose from {', '.join(_NAMES)}, for "
+                "example memory=80%"
             )
         if kind in found:
-            raise InvalidInput(f"--limit: {kind} is given twice; leave one out")
+            raise InvalidInput(f"--limit: {kind} is specified twice")
         of_cores = kind == "vcpus-per-core"
         found[kind] = _per_core(value) if of_cores else _share(kind, value)
     return Limits(**{kind.replace("-", "_"): value for kind, value in found.items()})
@@ -56,8 +56,8 @@ def check_tolerated(hosts: int | None, most: int = 1) -> None:
     """Raise ``InvalidInput`` unless questions can be answered for so many lost hosts."""
     if hosts is not None and not 0 <= hosts <= most:
         raise InvalidInput(
-            f"--tolerated-hosts: {hosts} is not possible here; write a number from 0 to {most}, "
-            "or check two host failures with --lose host:any+host:any"
+            f"--tolerated-hosts: must be between 0 and {most} here, not {hosts}; to check two "
+            "host failures, use --lose host:any+host:any"
         )
 
 
@@ -83,12 +83,12 @@ def parse_growth(written: str) -> float:
     found = _GROWTH.fullmatch(written.strip().lower())
     if found is None:
         why = decimal_comma(written.partition("%")[0]) or f"{written!r} is not a growth rate"
-        raise InvalidInput(f"--grow: {why}; write for example 3%/month or 30%/year")
+        raise InvalidInput(f"--grow: {why}; for example, 3%/month or 30%/year")
     share, months = float(found[1]) / 100, _MONTHS[found[2]]
     if not 0 < share <= _MOST_GROWTH:
         raise InvalidInput(
-            f"--grow: {written!r} is not between 0 and {100 * _MOST_GROWTH:.0f} %; write for "
-            "example 3%/month"
+            f"--grow: {written!r} is not between 0 and {100 * _MOST_GROWTH:.0f} %; for example, "
+            "3%/month"
         )
     return float((1 + share) ** (1 / months) - 1)
 
@@ -99,7 +99,7 @@ def _share(kind: str, value: str) -> float:
     share = number / 100 if unit == "%" or number > 1 else number
     if unit.startswith(":") or not 0 < share <= 1:
         raise InvalidInput(
-            f"--limit: {kind}={value.strip()} is not a share of the capacity; write for example "
+            f"--limit: {kind}={value.strip()} is not a valid percentage of capacity; for example, "
             f"{kind}=80%"
         )
     return share
@@ -111,8 +111,8 @@ def _per_core(value: str) -> float:
     number, unit = _number("vcpus-per-core", value, example)
     if unit == "%" or not 0 < number <= _MOST_PER_CORE:
         raise InvalidInput(
-            f"--limit: vcpus-per-core={value.strip()} is not a number of vCPUs; write for example "
-            f"{example}"
+            f"--limit: vcpus-per-core={value.strip()} is not a valid number of vCPUs; for "
+            f"example, {example}"
         )
     return number
 
@@ -120,6 +120,6 @@ def _per_core(value: str) -> float:
 def _number(kind: str, value: str, example: str) -> tuple[float, str]:
     found = _NUMBER.fullmatch(value.strip())
     if found is None:
-        why = decimal_comma(value) or f"{value.strip()!r} is not a number; write {example}"
+        why = decimal_comma(value) or f"{value.strip()!r} is not a number; for example, {example}"
         raise InvalidInput(f"--limit {kind}: {why}")
     return float(found[1]), found[2]

@@ -22,7 +22,7 @@ def datastores_text(found: Sequence[DatastoreUse]) -> Iterator[str]:
         yield ""
         yield from _table(used[:_MOST_DATASTORES])
     if len(used) > _MOST_DATASTORES:
-        yield f"and {len(used) - _MOST_DATASTORES:,} more (--json has all)"
+        yield f"and {len(used) - _MOST_DATASTORES:,} more (use --json to see them all)"
 
 
 def _table(found: Sequence[DatastoreUse]) -> Iterator[str]:

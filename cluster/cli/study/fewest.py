@@ -25,10 +25,10 @@ def _numbers(found: FewestHosts, tolerated: int | None, *, new: bool) -> Iterato
     enough, spare = found.enough, found.with_a_spare
     if enough is None:
         if new:
-            yield f"{found.cluster}: its VMs do not fit on any number of such hosts"
+            yield f"{found.cluster}: its VMs don't fit on hosts of this type, however many you add"
             return
         limit = limited_by(found.limit)
-        yield f"{found.cluster}: all {found.hosts:,} hosts are too few at the peak; {limit}"
+        yield f"{found.cluster}: even all {found.hosts:,} hosts aren't enough at peak load; {limit}"
         return
     if not enough:
         yield f"{found.cluster}: {_hosts(0, found, new=new)} are enough; it has no VMs"
@@ -40,9 +40,9 @@ def _numbers(found: FewestHosts, tolerated: int | None, *, new: bool) -> Iterato
     if spare is not None:
         failing = f"{spare:,} to tolerate one host failure (N+1)"
     elif found.voters or found.lacks_vrm_vms or found.limit_with_spares:
-        failing = "no host failure can be tolerated"
+        failing = "can't tolerate a host failure"
     elif found.at_least_with_a_spare > found.hosts:
-        failing = "no host failure can be tolerated: the other hosts could not take the VMs"
+        failing = "can't tolerate a host failure: the VMs wouldn't fit on the remaining hosts"
     else:
         failing = "no placement was found that tolerates one host failure"
     bound = f" (the lower bound is {found.at_least:,})" if found.at_least < enough else ""
@@ -62,25 +62,26 @@ def _reasoned(found: FewestHosts, tolerated: int, *, new: bool) -> Iterator[str]
         needed, least = found.if_hosts_fail.hosts, found.if_hosts_fail.at_least
     if tolerated and (found.lacks_vrm_vms or (new and needed is None and found.limit_with_spares)):
         yield (
-            f"{found.cluster}: no number of hosts tolerates the failure of any {_number(tolerated)}"
+            f"{found.cluster}: can't tolerate the failure of any {_number(tolerated)}, however "
+            "many hosts you add"
         )
         return
     if needed is None and found.hosts == 1:
-        yield f"{found.cluster}: it has only one host, so it cannot tolerate a host failure"
+        yield f"{found.cluster}: only has one host, so it can't tolerate a host failure"
         return
     if needed is None and least <= found.hosts:
         yield (
-            f"{found.cluster}: no placement was found that tolerates the failure of any "
-            f"{_number(tolerated)} of its {found.hosts:,} hosts; {limited_by(found.limit)}"
+            f"{found.cluster}: no placement was found on its {found.hosts:,} hosts that tolerates "
+            f"the failure of any {_number(tolerated)}; {limited_by(found.limit)}"
         )
         return
     if needed is None:
         yield (
-            f"{found.cluster}: all {found.hosts:,} hosts are too few to tolerate the failure of "
-            f"any {_number(tolerated)}; {limited_by(found.limit)}"
+            f"{found.cluster}: even all {found.hosts:,} hosts aren't enough to tolerate the "
+            f"failure of any {_number(tolerated)}; {limited_by(found.limit)}"
         )
         return
-    may_fail = f", with reserve for the failure of any {_number(tolerated)}" if tolerated else ""
+    may_fail = f", allowing for the failure of any {_number(tolerated)}" if tolerated else ""
     hosts = _hosts(needed, found, new=new)
     yield f"{found.cluster}: {hosts} {_are(needed)} enough{may_fail}; {limited_by(found.limit)}"
     fewer = needed - 1
@@ -90,7 +91,7 @@ def _reasoned(found: FewestHosts, tolerated: int, *, new: bool) -> Iterator[str]
         lost = "a host" if tolerated == 1 else f"{tolerated} hosts"
         yield f"  with {fewer:,}, cluster {found.cluster} could not tolerate the loss of {lost}"
     elif fewer and not found.disks:
-        yield f"  with {fewer:,}, not all VMs of cluster {found.cluster} would fit"
+        yield f"  with {fewer:,}, not all VMs in cluster {found.cluster} would fit"
 
 
 def _further(found: FewestHosts, tolerated: int) -> Iterator[str]:
@@ -101,31 +102,34 @@ def _further(found: FewestHosts, tolerated: int) -> Iterator[str]:
     ]
     if counts:
         told = [
-            f"{'no number' if count is None else f'{count:,}'} after {months} months"
+            f"{'never enough' if count is None else f'{count:,}'} after {months} months"
             for months, count in counts
         ]
-        may_fail = f", tolerating the failure of any {_number(tolerated)}" if tolerated else ""
-        yield from paragraph(f"hosts needed with this growth: {', '.join(told)}{may_fail}", "  ")
+        may_fail = f", allowing for the failure of any {_number(tolerated)}" if tolerated else ""
+        yield from paragraph(f"hosts needed at this growth rate: {', '.join(told)}{may_fail}", "  ")
     if found.voters and tolerated:
-        yield f"  the quorum needs {found.voters:,} hosts if any {_number(tolerated)} may fail"
+        yield (
+            f"  quorum requires {found.voters:,} hosts to survive the failure of any "
+            f"{_number(tolerated)}"
+        )
     if found.lacks_vrm_vms and tolerated:
         yield from paragraph(
-            f"HA restarts nothing without the VRM; vrm.vms needs {tolerated + 1} VMs on different "
-            f"hosts if any {_number(tolerated)} may fail",
+            f"HA can't restart anything without the VRM; vrm.vms needs {tolerated + 1} VMs on "
+            f"different hosts to survive the failure of any {_number(tolerated)}",
             "  ",
         )
     if found.storage:
-        yield from paragraph(f"with any number of hosts, {found.storage}", "  ")
+        yield from paragraph(f"regardless of the number of hosts, {found.storage}", "  ")
 
 
 def _hosts(count: int, found: FewestHosts, *, new: bool) -> str:
     if new:
-        return f"{format_count(count, 'new host')} in place of {found.hosts:,}"
+        return f"{format_count(count, 'new host')} instead of the current {found.hosts:,}"
     return f"{count:,} of {format_count(found.hosts, 'host')}"
 
 
 def _number(hosts: int) -> str:
-    return "one" if hosts == 1 else f"{hosts}"
+    return "one host" if hosts == 1 else f"{hosts} hosts"
 
 
 def _are(count: int) -> str:

@@ -19,7 +19,7 @@ def full_when_text(found: Sequence[FullWhen], tolerated: int | None) -> Iterator
     outlooks = [each.after_a_failure if tolerated else each.now for each in found]
     failing = "host" if tolerated == 1 else f"{tolerated} hosts"
     yield "months until full" + (
-        f", with reserve for the failure of any {failing}" if tolerated else ""
+        f", allowing for the failure of any {failing}" if tolerated else ""
     )
     table = [
         Column("CLUSTER", [each.cluster for each in found], shortest=SHORTEST_NAME),
@@ -46,10 +46,12 @@ def _first(found: Sequence[FullWhen], outlooks: Sequence[Outlook]) -> str:
         for place, each in enumerate(outlooks)
     )
     if months > MOST_MONTHS:
-        return f"no cluster is full within {MOST_MONTHS // 12} years"
-    when = f"in {format_count(months, 'month')}" if months else "already"
+        return f"no cluster will be full within {MOST_MONTHS // 12} years"
     first = " first," if len(found) > 1 else ""
-    return f"{found[place].cluster} is full{first} {when}; {limited_by(outlooks[place].limit)}"
+    when = (
+        f"will be full{first} in {format_count(months, 'month')}" if months else "is already full"
+    )
+    return f"{found[place].cluster} {when}; {limited_by(outlooks[place].limit)}"
 
 
 def full_when_document(found: Sequence[FullWhen]) -> list[dict[str, Any]]:

@@ -68,18 +68,20 @@ _OTHERS = (
 def answer(arguments: StudyArguments) -> int:
     """Answer whether everything fits there, and return the exit code."""
     if arguments.into is None:
-        raise InvalidInput("--map, --waves: only with --into, the file of another platform; add it")
+        raise InvalidInput(
+            "--map, --waves: these options require --into with the target platform's file"
+        )
     for name in _OTHERS:
         if getattr(arguments, name) not in (None, ()):
             raise InvalidInput(
-                f"--{name.replace('_', '-')}: not with --into, which is a separate question; "
-                "leave one of them out"
+                f"--{name.replace('_', '-')}: can't be used with --into, which answers a separate "
+                "question"
             )
     limits, tolerated = parse_limits(arguments.limit), arguments.tolerated_hosts
     if tolerated not in (None, 0, 1):
         raise InvalidInput(
-            f"--tolerated-hosts: {tolerated} is not possible with --into; write 0 or 1; the "
-            "answer also lists larger failures that can be tolerated"
+            f"--tolerated-hosts: must be 0 or 1 with --into, not {tolerated}; the result also "
+            "lists any larger failures that can be tolerated"
         )
     monthly = 0.0 if arguments.grow is None else parse_growth(arguments.grow)
     waves = 1 if arguments.waves is None else parse_waves(arguments.waves)
@@ -191,13 +193,13 @@ def _waves(rows: Sequence[WaveRow]) -> Iterator[str]:
     table = [
         Column("WAVE", [each.wave for each in rows], shortest=SHORTEST_NAME),
         Column("VMS", [f"{each.vms:,}" for each in rows], right=True),
-        Column("THEIR MEMORY", sizes, right=True, dispensable=1),
+        Column("VM MEMORY", sizes, right=True, dispensable=1),
         Column("FROM", [each.sources for each in rows], dispensable=3, shortest=SHORTEST_NAME),
         Column("TO", [each.cluster for each in after], shortest=SHORTEST_NAME),
         *_loads(after),
     ]
     if any(each.free_hosts for each in rows):  # first hosts of VMs are known
-        table.append(Column("OLD HOSTS FREE", free, right=True, dispensable=2))
+        table.append(Column("OLD HOSTS FREED", free, right=True, dispensable=2))
     return columns.lines(table, table_width())
 
 

@@ -89,15 +89,18 @@ def _table(title: str, rows: Mapping[str, Collection[ClusterLoss]]) -> Iterator[
 def _details(loss: Loss) -> Iterator[str]:
     details = sentences(loss.left_out, _cannot_run(loss))
     if loss.awaiting_drs:
-        details.append("a study moves no VMs; 'fusion chaos survey' shows whether DRS makes room")
+        details.append(
+            "a study doesn't migrate VMs; run 'fusion chaos survey' to see whether DRS can make "
+            "room"
+        )
     if loss.by_hand:
         vms = format_count(loss.by_hand, "VM")
-        details.append(f"other hosts have room for {vms} without HA, which an operator can start")
+        details.append(f"other hosts have room for {vms} without HA, which you can start manually")
     if loss.overfilled:
         details.append(overfilling(loss.overfilled))
     if loss.busiest and (loss.overfilled or loss.cpu_short or not loss.left_out):
-        memory = f"memory utilisation is then {100 * loss.memory_load:.0f} %"
-        peak = f"peak CPU demand is {100 * loss.cpu_load:.0f} %, on {loss.busiest}"
+        memory = f"memory utilisation would be {100 * loss.memory_load:.0f} %"
+        peak = f"peak CPU demand would be {100 * loss.cpu_load:.0f} % on {loss.busiest}"
         details.append("; ".join(filter(None, (memory, peak, shortage(loss.cpu_short)))))
     for detail in details:
         yield from paragraph(detail, "  ")

@@ -21,13 +21,13 @@ _MOST_NAMES = 3
 
 def misfits_after_losses(found: Answers) -> Iterator[str]:
     """Yield the reasons why not all VMs fit after each loss."""
-    yield from _without_host(found.without_room, "even without a loss")
+    yield from _without_host(found.without_room, "even without a failure")
     losses_by_harm: dict[str, dict[str, None]] = {}
     for what, obstacles in found.obstacles.items():
         for obstacle in obstacles:
             losses_by_harm.setdefault(_harm(obstacle), {})[what] = None
     if found.doubted:
-        harm = "the memory that hosts really use does not fit"
+        harm = "actual memory usage exceeds host capacity"
         losses_by_harm[harm] = dict.fromkeys(found.doubted)
     for harm, losses in losses_by_harm.items():
         yield f"{harm} after the loss of {format_names([*losses], _MOST_NAMES)}"
@@ -37,8 +37,8 @@ def _harm(obstacle: Obstacle) -> str:
     if obstacle.vms:
         return "VMs cannot run"
     if obstacle.lack is Lack.POOL:
-        return f"pool {obstacle.part} has too little room for its data"
-    return "hosts lack CPU" if obstacle.lack is Lack.CPU else "memory is overfilled"
+        return f"pool {obstacle.part} doesn't have enough space for its data"
+    return "hosts run short of CPU" if obstacle.lack is Lack.CPU else "memory is over capacity"
 
 
 def misfits_after_move(found: Relocation, tolerated: int | None) -> Iterator[str]:
@@ -53,8 +53,8 @@ def verdict_text(
     misfits: Sequence[str], *, with_losses: bool = True, needs_operator: bool = False
 ) -> Iterator[str]:
     yield ""
-    condition = ", once an operator has started those without HA" if needs_operator else ""
-    unjudged = "" if with_losses else "; a dead host is only judged with --tolerated-hosts 1"
+    condition = ", once those without HA are started manually" if needs_operator else ""
+    unjudged = "" if with_losses else "; add --tolerated-hosts 1 to check for a dead host as well"
     label = "fail: " if misfits else "pass: "
     yield from paragraph(
         "; ".join(misfits) or f"all VMs can run{condition}{unjudged}", label, indent=2

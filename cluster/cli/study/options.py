@@ -29,31 +29,29 @@ Policies = Annotated[
     list[str] | None,
     typer.Option(
         metavar="NAME",
-        help=f"{', '.join(POLICIES)}, or PATH.py:NAME; several are compared. Default: "
-        f"{USUAL}, the settings of the clusters.",
+        help=f"{', '.join(POLICIES)}, or PATH.py:NAME; specify several to compare them. Default: "
+        f"{USUAL}, which uses the clusters' own settings.",
     ),
 ]
 Vary = Annotated[
     list[str] | None,
     typer.Option(
         metavar="NAME=A..B",
-        help="Range of values to compare for a parameter of the policies, such as "
-        "threshold=0.6..0.9.",
+        help="Range of values to compare for a policy parameter, such as threshold=0.6..0.9.",
     ),
 ]
 Rules = Annotated[
     str | None,
     typer.Option(
-        metavar="cloudsim", help="Follow the rules of another simulator, to reproduce its results."
+        metavar="cloudsim", help="Follow another simulator's rules to reproduce its results."
     ),
 ]
 PowerManagement = Annotated[
     str | None,
     typer.Option(
         metavar="on|off",
-        help="Allow or forbid all policies to power off hosts, to compare their energy use. "
-        "Default: allowed for consolidation policies, and in clusters with "
-        "power_management.",
+        help="Allow or prevent powering off hosts under all policies, to compare their energy "
+        "use. Default: allowed for consolidation policies, and in clusters with power_management.",
     ),
 ]
 Repeats = Annotated[
@@ -75,15 +73,15 @@ Pue = Annotated[
         min=1,
         max=10,
         metavar="N",
-        help="Power usage effectiveness (PUE): energy of the building divided by energy of "
-        "the hosts; default: the value in the file, or 1.",
+        help="Power usage effectiveness (PUE): total facility energy divided by host energy; "
+        "default: the value in the file, or 1.",
     ),
 ]
 Tariffs = Annotated[
     list[Path] | None,
     typer.Option(
         metavar="FILE",
-        help="Table of energy prices or carbon intensities over time, such as an export of "
+        help="Table of energy prices or carbon intensities over time, such as an export from "
         "ENTSO-E or Electricity Maps; can be repeated.",
     ),
 ]
@@ -95,33 +93,33 @@ Losses = Annotated[
     typer.Option(
         metavar="KIND:NAME",
         help="Check whether the VMs still fit after losing a host, rack, cluster, array or "
-        "datastore (N+1). host:any tries each host in turn; host:any+rack:r1 loses both "
-        "at once.",
+        "datastore (N+1). host:any tests each host in turn; host:any+rack:r1 loses both at the "
+        "same time.",
     ),
 ]
 MustFit = Annotated[
     bool,
     typer.Option(
         "--must-fit",
-        help="With --lose or --into: fail with exit code 1 if VMs do not fit, or cannot run "
-        "without the lost disks or quorum; for CI.",
+        help="With --lose or --into: exit 1 if VMs don't fit, or can't run without the lost disks "
+        "or quorum; useful in CI.",
     ),
 ]
 Questions = Annotated[
     list[str] | None,
     typer.Option(
         metavar="QUESTION",
-        help="fewest-hosts: how many hosts are enough? headroom: how many more VMs fit? "
-        "oversized: which VMs are too large (right-sizing)? full-when: in how many "
-        "months are the clusters full?",
+        help="fewest-hosts: how many hosts do I need? headroom: how many more VMs fit? oversized: "
+        "which VMs are too large (right-sizing)? full-when: how many months until the clusters "
+        "are full?",
     ),
 ]
 Limits = Annotated[
     list[str] | None,
     typer.Option(
         metavar="NAME=N",
-        help="Usage limit that the answers must respect, even after the loss of a host: "
-        "memory=80%, processors=80%, storage=80%, vcpus-per-core=4.",
+        help="Usage limit to stay within, even after losing a host: memory=80%, processors=80%, "
+        "storage=80%, vcpus-per-core=4.",
     ),
 ]
 ToleratedHosts = Annotated[
@@ -170,7 +168,7 @@ Waves = Annotated[
     str | None,
     typer.Option(
         metavar="N|TABLE",
-        help="With --into: the number of migration waves, or a table with the columns VM and wave.",
+        help="With --into: the number of migration waves, or a table with VM and wave columns.",
     ),
 ]
 
@@ -179,7 +177,7 @@ Waves = Annotated[
 Report = Annotated[
     Path | None,
     typer.Option(
-        metavar="DIR", help="Write an HTML report with charts, and tables as CSV, to this folder."
+        metavar="DIR", help="Write an HTML report with charts, plus CSV tables, to this folder."
     ),
 ]
 

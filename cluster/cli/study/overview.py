@@ -34,7 +34,7 @@ def begin(
     There is none of estates for which it would take longer than their study.
     """
     if estate.vms > MOST_VMS:
-        output.note(f"note: no overview, as there are more than {MOST_VMS:,} VMs")
+        output.note(f"note: overview skipped because there are more than {MOST_VMS:,} VMs")
         return None
     found = overview_of(checked, estate, basis.until_s)
     if arguments.begins_with_overview and not arguments.json:

@@ -39,7 +39,7 @@ def alarm_columns(rows: Sequence[Row]) -> list[Column]:
         ),
         Column("LEVEL", [row["level"] for row in rows]),
         Column("ALARM", [row["name"] for row in rows]),
-        Column("ABOUT", [about(row) for row in rows]),
+        Column("OBJECT", [about(row) for row in rows]),
         Column("STATUS", [status(row) for row in rows]),
         Column("NUMBER", [row["number"] for row in rows], dispensable=2),
         Column("MESSAGE", [plain(row["message"]) for row in rows]),

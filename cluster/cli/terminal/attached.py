@@ -63,7 +63,7 @@ class _Relay:
     def run(self) -> Mapping[str, Any]:
         while not self._call.is_over:
             if self._given_up:
-                failure = "the command was killed, because its VM is paused"
+                failure = "the command was killed because its VM is paused"
                 return {"exit_code": -self._given_up, "failure": failure}
             full = [self._terminal] if self._typed and self._terminal is not None else []
             readable, writable, _ = select.select([*self._readers], full, [])

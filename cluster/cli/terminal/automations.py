@@ -63,5 +63,5 @@ def _read(text: str | None, option: str) -> Automation | None:
         return None if text is None else Automation(text.strip().lower())
     except ValueError:
         raise InvalidInput(
-            f"{option}: {text!r} is unknown; write off, manual or automatic"
+            f"{option}: unknown value {text!r}; use off, manual or automatic"
         ) from None

@@ -60,7 +60,7 @@ def _checkpoints(pair: Row) -> str:
 
 
 def _heartbeat(pair: Row) -> str:
-    timeout = f"takeover after {format_duration(pair['settings']['timeout_s'])} without one"
+    timeout = f"takeover after {format_duration(pair['settings']['timeout_s'])} without a heartbeat"
     age_s = pair["heartbeat_age_s"]
     if age_s is not None:
         return f"{format_duration(age_s)} ago; {timeout}"

@@ -103,7 +103,7 @@ def _health(picture: ReceivedState, most_lines: int) -> list[Text]:
         health = assess(Observations(vrm_answers=False))
         lines = [health.summary]
     if len(lines) > most_lines:
-        lines = [*lines[: max(most_lines - 1, 0)], "… 'fusion status' has more"]
+        lines = [*lines[: max(most_lines - 1, 0)], "… see 'fusion status' for more"]
     heading = Text.assemble(" ", health_heading(health) if health is not None else "")
     return [heading, *(Text(f"   {line}") for line in lines)]
 
@@ -166,7 +166,7 @@ def _services(states: Mapping[str, str]) -> list[Text]:
 def _hosts(hosts: Sequence[vrm.Host], width: int, room: int, ascii_only: bool) -> list[Text]:
     """Return the hosts in at most ``room`` lines, with a heading and the number of hidden ones."""
     if room < 2:
-        return [Text(f" {len(hosts)} hosts; a taller terminal lists them", "dim")]
+        return [Text(f" {len(hosts)} hosts; enlarge the terminal to list them", "dim")]
     columns = max(1, width // HOST_COLUMN_WIDTH) if len(hosts) > room - 1 else 1
     rows = room - 1
     shown = list(hosts)
@@ -186,7 +186,7 @@ def _hosts(hosts: Sequence[vrm.Host], width: int, room: int, ascii_only: bool) -
     hidden = len(hosts) - len(shown)
     if hidden:
         lines.append(
-            Text(f" … and {hidden} more, less busy; list them with: fusion host list", "dim")
+            Text(f" … and {hidden} more with lower load; list them with: fusion host list", "dim")
         )
     return lines
 
@@ -240,7 +240,7 @@ def _events(picture: ReceivedState, room: int) -> list[Text]:
 def _footer(picture: ReceivedState) -> Text:
     silent_s = picture.silent_s
     if silent_s > SILENCE_SHOWN_S:
-        since = f"the VRM has not answered for {silent_s:.0f} s; this is the last known state"
+        since = f"the VRM has not responded for {silent_s:.0f} s; showing the last known state"
         return Text(f" {picture.problem or since}", "bold red")
     return Text(f" Ctrl-C {picture.ctrl_c}", "dim")
 

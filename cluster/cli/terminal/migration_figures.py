@@ -14,18 +14,18 @@ from fusion.units import format_count, format_duration, format_rate, format_size
 def progress_phrase(progress: agent.MigrationProgress) -> str:
     """Return the memory left, the rate at which it is sent, and that at which the guest writes."""
     if progress.phase == agent.MIGRATION_PHASE_HAND_OVER:
-        return "hand-over: the guest is paused"
+        return "handover: the guest is paused"
     if progress.disk_bytes and not progress.round:
         return f"local volumes: {format_size(progress.disk_bytes)} sent"
     if not progress.round:
-        return "preparing: no page is sent yet"
+        return "preparing: no pages sent yet"
     end = f", {format_duration(progress.left_s)} to go" if progress.left_s >= 0 else ""
     phrase = (
         f"round {progress.round}{end}: {format_size(progress.remaining_bytes)} at "
-        f"{format_size(progress.rate_bytes_s)}/s, writes {format_size(progress.dirty_bytes_s)}/s"
+        f"{format_size(progress.rate_bytes_s)}/s, dirty {format_size(progress.dirty_bytes_s)}/s"
     )
     if progress.throttle_share > 0:
-        phrase += f", slowed down by {percent(progress.throttle_share)}"
+        phrase += f", throttled by {percent(progress.throttle_share)}"
     return phrase
 
 
@@ -65,16 +65,19 @@ def percent(share: float | None) -> str:
 def forecast_sentence(forecast: Row) -> str:
     size, network = format_size(forecast["raw_bytes"]), format_size(forecast["wire_bytes"])
     sentence = (
-        f"It would take {format_duration(forecast['duration_s'])} in {forecast['rounds']} rounds, "
-        f"send {size} of memory as {network} on the network, and pause the guest for "
+        f"It would take {format_duration(forecast['duration_s'])} and {forecast['rounds']} "
+        f"rounds, transfer {size} of memory ({network} on the wire), and pause the guest for "
         f"{format_duration(forecast['downtime_s'])}."
     )
     if forecast["memory_bytes"]:
         used, whole = format_size(forecast["used_bytes"]), format_size(forecast["memory_bytes"])
-        own = "memory_used; writes of " if forecast["has_memory_used"] else ""
+        own = "from memory_used; write rates from " if forecast["has_memory_used"] else ""
         sentence = f"{used} of {whole} in use ({own}profile {forecast['profile']}). {sentence}"
     if forecast["disk_bytes"]:
-        sentence += f" That time includes {format_size(forecast['disk_bytes'])} of local volumes."
+        sentence += (
+            f" That includes the time to copy {format_size(forecast['disk_bytes'])} of local "
+            "volumes."
+        )
     if forecast["throttle_share"]:
         sentence += (
             f" The guest would be slowed down by up to {percent(forecast['throttle_share'])}."
@@ -95,6 +98,7 @@ def settings_phrase(settings: Row) -> str:
         f", {format_duration(settings['overhead_s'])} overhead" if settings["overhead_s"] else ""
     )
     return (
-        f"{packed}, {format_duration(settings['downtime_s'])} downtime, {settings['rounds']} "
-        f"rounds, {settings['no_convergence']}{stream}{overhead}"
+        f"{packed}, {format_duration(settings['downtime_s'])} downtime, "
+        f"{settings['rounds']} rounds, {settings['no_convergence']}"
+        f"{stream}{overhead}"
     )

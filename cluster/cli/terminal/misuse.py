@@ -81,8 +81,9 @@ _CHANGED_FILE = "edit the datacenter file, then run 'fusion down' and 'fusion up
 WAYS: Mapping[str, str] = {
     **dict.fromkeys(
         (f"fusion {word}" for word in ("apply", "deploy", "reload", "sync", "update", "edit")),
-        "a datacenter reads its file only at 'fusion up FILE'. Change a running datacenter with "
-        f"'fusion host add', 'fusion vm create' or 'fusion vm set'; or {_CHANGED_FILE}",
+        "a datacenter only reads its file when you run 'fusion up FILE'. To change a running "
+        "datacenter, use 'fusion host add', 'fusion vm create' or 'fusion vm set'; or "
+        f"{_CHANGED_FILE}",
     ),
     **dict.fromkeys(
         (f"fusion {group} {word}" for group in ("cluster", "array") for word in ("add", "create")),
@@ -128,9 +129,11 @@ def in_plain_words(sentence: str) -> str:
     """Return a sentence of typer about a value without the names of its types."""
     sentence = re.sub(r"is not a valid int(eger)?( range)?", "is not a whole number", sentence)
     sentence = re.sub(r"is not a valid float( range)?", "is not a number", sentence)
-    sentence = re.sub(r"is not in the range x>=(\S+)", r"is too small; write at least \1", sentence)
+    sentence = re.sub(r"is not in the range x>=(\S+)", r"is too small; the minimum is \1", sentence)
     return re.sub(
-        r"is not in the range (\S+?)<=x<=(\S+)", r"is not possible; write \1 to \2", sentence
+        r"is not in the range (\S+?)<=x<=(\S+)",
+        r"is out of range; must be between \1 and \2",
+        sentence,
     )
 
 
@@ -143,9 +146,9 @@ def explanation(sentence: str, context: Any, arguments: Sequence[str]) -> str | 
     options = [each for part in context.command.params for each in part.opts]
     if wrong := _NO_OPTION.match(sentence):
         if wrong[1] in SHARED and getattr(context.command, "commands", None):
-            return f"{wrong[1]} belongs to a command; write it at the end"
+            return f"{wrong[1]} must come after the command name"
         if context.command.name == "exec":
-            return f"No such option: {wrong[1]}; write -- before a command that has options"
+            return f"No such option: {wrong[1]}; put -- before a command that has its own options"
         # A word after a single dash is read as several options of one letter.
         words = [f"-{each}" for each in arguments if re.match(rf"{wrong[1]}\w", each)]
         lower = wrong[1].lower()

@@ -59,7 +59,7 @@ def _load_columns(loads: Iterable[pb.NetworkLoad | None]) -> list[Column]:
         return []
     use = [f"{format_rate(load.sent_bps)} / {format_rate(load.received_bps)}" for load in found]
     return [
-        Column("USE", use, right=True),
+        Column("USAGE", use, right=True),
         Column("PEAK", [format_rate(load.peak_bps) for load in found], right=True, dispensable=4),
     ]
 
@@ -122,7 +122,7 @@ def firewall_columns(firewalls: Sequence[Row]) -> list[Column]:
     ]
     return [
         Column("HOST", [host for host, _, _ in rows]),
-        Column("N", [number for _, number, _ in rows], right=True),
+        Column("#", [number for _, number, _ in rows], right=True),
         Column("RULE", [rule for _, _, rule in rows]),
     ]
 
@@ -156,5 +156,11 @@ def out_of_sync_line(hosts: Sequence[str]) -> str:
     """Return the sentence that explains what it means that ``hosts`` are out of sync."""
     names = some_of([shorten(host) for host in hosts])
     if len(hosts) == 1:
-        return f"{names} is out of sync: it uses an older switch configuration until it reconnects."
-    return f"{names} are out of sync: they use an older switch configuration until they reconnect."
+        return (
+            f"{names} is out of sync: it will use an older switch configuration until it "
+            "reconnects."
+        )
+    return (
+        f"{names} are out of sync: they will use an older switch configuration until they "
+        "reconnect."
+    )

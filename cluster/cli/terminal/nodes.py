@@ -27,7 +27,7 @@ def ray_nodes(address: str | None, jobs: int | None) -> Iterator[Nodes | None]:
 
     with spread.ray_nodes(address, jobs, _warn) as nodes:
         if nodes is not None:
-            output.note(f"runs are spread over {format_count(nodes.count, 'node')} of Ray")
+            output.note(f"spreading runs across {format_count(nodes.count, 'Ray node')}")
         yield nodes
 
 

@@ -10,14 +10,13 @@ DecimalMark = Annotated[
     str | None,
     typer.Option(
         metavar="point|comma",
-        help="Decimal mark, for a table in which 1.857 could also mean 1857.",
+        help="Decimal mark, for tables where 1.857 could also mean 1857.",
     ),
 ]
 DateOrder = Annotated[
     str | None,
     typer.Option(
         metavar="ORDER",
-        help="day-first or month-first, for a table in which a date such as 03/06/2024 is "
-        "ambiguous.",
+        help="day-first or month-first, for tables with ambiguous dates such as 03/06/2024.",
     ),
 ]

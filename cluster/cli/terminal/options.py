@@ -15,7 +15,9 @@ from fusion.units import (
 
 Json = Annotated[
     bool,
-    typer.Option("--json", help="Print one JSON document instead of text.", show_default=False),
+    typer.Option(
+        "--json", help="Print a single JSON document instead of text.", show_default=False
+    ),
 ]
 DatacenterName = Annotated[
     str | None,
@@ -27,7 +29,8 @@ DatacenterName = Annotated[
     ),
 ]
 NoWait = Annotated[
-    bool, typer.Option("--no-wait", help="Return at once, without waiting for the task to finish.")
+    bool,
+    typer.Option("--no-wait", help="Return immediately, without waiting for the task to finish."),
 ]
 Follow = Annotated[
     bool,
@@ -36,7 +39,8 @@ Follow = Annotated[
     ),
 ]
 Last = Annotated[
-    int, typer.Option("--last", min=0, metavar="N", help="Number of past entries; 0 shows all.")
+    int,
+    typer.Option("--last", min=0, metavar="N", help="Number of past entries to show; 0 shows all."),
 ]
 InCluster = Annotated[
     str,
@@ -68,8 +72,8 @@ RayAddress = Annotated[
     str | None,
     typer.Option(
         metavar="HOST:PORT",
-        help="Distribute the runs over the nodes of this Ray cluster; 'auto' is the cluster "
-        "running on this machine. --jobs then applies to each node.",
+        help="Distribute the runs across this Ray cluster's nodes; 'auto' means the cluster "
+        "running on this machine. --jobs then applies per node.",
     ),
 ]
 Speed = Annotated[
@@ -83,8 +87,8 @@ Netns = Annotated[
     bool,
     typer.Option(
         "--netns",
-        help="Run each host process in its own network namespace, so that faults take real "
-        "links down. Needs Linux and root.",
+        help="Run each host process in its own network namespace, so that faults take real links "
+        "down. Requires Linux and root.",
     ),
 ]
 
@@ -111,8 +115,8 @@ PlatformName = Annotated[
         "--platform",
         metavar="NAME",
         parser=_platform,
-        help="Platform whose timers and responses to failures apply, in place of the file's: "
-        "vsphere, proxmox, fusioncompute, or none for the emulator's own.",
+        help="Use this platform's timers and failure handling instead of the file's: vsphere, "
+        "proxmox, fusioncompute, or none for the emulator's own.",
     ),
 ]
 

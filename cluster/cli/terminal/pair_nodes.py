@@ -33,7 +33,7 @@ def show_state(found: Row, *, json: bool) -> None:
     if found["lag_records"] is not None:
         lag = f"{format_count(found['lag_records'], 'transaction')}, {found['lag_s']:.3f} s"
     witness = (
-        "answers"
+        "responding"
         if found["witness_answers"]
         else "unreachable from both nodes; no switchover is possible"
     )
@@ -41,7 +41,7 @@ def show_state(found: Row, *, json: bool) -> None:
         "Lag": lag if found["active"] else "no active node",
         "Witness": witness,
         "Last switchover": _switchover_text(found),
-        **{f"Disk of {row['node']}": row["disk_error"] for row in rows if row["disk_error"]},
+        **{f"{row['node']} disk": row["disk_error"] for row in rows if row["disk_error"]},
     }
     tables.show_facts(console, facts)
 
@@ -50,5 +50,5 @@ def _switchover_text(found: Row) -> str:
     last = found["last_switchover"]
     if last is None:
         return "none" if any(node["role"] != "down" for node in found["nodes"]) else "unknown"
-    kind = "planned" if last["planned"] else "not planned"
+    kind = "planned" if last["planned"] else "unplanned"
     return f"at {tables.clock(last['at_s'])} from {last['from']} to {last['to']}, {kind}"

@@ -37,6 +37,6 @@ def _show(plan: Row, hosts: str, forecast: str) -> None:
         Column("RESULT", results, coloured=True),
         Column("REASON", [check["reason"] or "" for check in checks]),
     ]
-    tables.show(console, columns, "There were no checks.")
+    tables.show(console, columns, "No checks were run.")
     for line in paragraph(forecast) if forecast else ():
         console.print(line, soft_wrap=True)

@@ -20,11 +20,11 @@ class Vlans:
         str | None,
         typer.Option(
             metavar="N",
-            help="VLAN ID of an access port group, whose frames are untagged; 0 for no VLAN.",
+            help="VLAN ID for an access (untagged) port group; 0 for no VLAN.",
         ),
     ] = None
     trunk: Annotated[
-        str | None, typer.Option(metavar="LIST", help="VLAN IDs of a trunk, such as 1-5,9.")
+        str | None, typer.Option(metavar="LIST", help="VLAN IDs for a trunk, such as 1-5,9.")
     ] = None
     native: Annotated[
         int | None, typer.Option(metavar="N", help="Native VLAN of a trunk, for untagged frames.")
@@ -42,15 +42,15 @@ class PortSettings:
             help="Port binding: static, or dynamic (a port exists only while its VM is on).",
         ),
     ] = None
-    sent: Annotated[str | None, _rate("Average bandwidth that a VM may send")] = None
-    sent_peak: Annotated[str | None, _rate("Peak bandwidth for sending")] = None
+    sent: Annotated[str | None, _rate("Average outbound bandwidth per VM")] = None
+    sent_peak: Annotated[str | None, _rate("Peak outbound bandwidth")] = None
     sent_burst: Annotated[
-        str | None, typer.Option(metavar="SIZE", help="Burst size for sending, such as 50Mbit.")
+        str | None, typer.Option(metavar="SIZE", help="Outbound burst size, such as 50Mbit.")
     ] = None
-    received: Annotated[str | None, _rate("Average bandwidth that a VM may receive")] = None
-    received_peak: Annotated[str | None, _rate("Peak bandwidth for receiving")] = None
+    received: Annotated[str | None, _rate("Average inbound bandwidth per VM")] = None
+    received_peak: Annotated[str | None, _rate("Peak inbound bandwidth")] = None
     received_burst: Annotated[
-        str | None, typer.Option(metavar="SIZE", help="Burst size for receiving, such as 50Mbit.")
+        str | None, typer.Option(metavar="SIZE", help="Inbound burst size, such as 50Mbit.")
     ] = None
     priority: Annotated[
         int | None,
@@ -66,7 +66,9 @@ class PortSettings:
     ] = None
     dhcp_isolation: Annotated[
         bool | None,
-        typer.Option("--dhcp-isolation/--no-dhcp-isolation", help="Block DHCP servers in the VMs."),
+        typer.Option(
+            "--dhcp-isolation/--no-dhcp-isolation", help="Block DHCP servers running in the VMs."
+        ),
     ] = None
     ip_mac_binding: Annotated[
         bool | None,

@@ -33,8 +33,8 @@ def _lines(plan: Row, *, names_vms: bool, all_hosts: bool) -> Iterator[str]:
     clusters = plan["clusters"]
     passed = [cluster for cluster in clusters if cluster["passed"]]
     yield from paragraph(
-        f"{len(passed)} of {len(clusters)} clusters can be patched; "
-        "--cluster chooses one, and shows its details."
+        f"{len(passed)} of {len(clusters)} clusters can be patched; use --cluster to see the "
+        "details for one."
     )
     for cluster in passed:
         yield from paragraph(cluster_line(cluster), indent=2)
@@ -44,7 +44,7 @@ def _lines(plan: Row, *, names_vms: bool, all_hosts: bool) -> Iterator[str]:
     for cluster in (cluster for cluster in clusters if not cluster["passed"]):
         hosts = [host for host in cluster["hosts"] if host in refusals]
         every = format_count(len(cluster["hosts"]), "host")
-        heading = f"{cluster['name']}: refused for {len(hosts)} of {every}"
+        heading = f"{cluster['name']}: blocked on {len(hosts)} of {every}"
         sentences = [f"{host} {_summary(refusals[host], names_vms=names_vms)}" for host in hosts]
         if all_hosts:
             yield from paragraph(heading, indent=2)
@@ -56,7 +56,7 @@ def _lines(plan: Row, *, names_vms: bool, all_hosts: bool) -> Iterator[str]:
     if remedies:
         yield from paragraph("; ".join(remedies), "remedies: ", indent=2)
     if passed and plan["notes"]:
-        yield from paragraph("The plan of one cluster also has its assumptions and risks.")
+        yield from paragraph("The plan for a single cluster also lists its assumptions and risks.")
 
 
 def _summary(refusals: Sequence[Row], *, names_vms: bool) -> str:

@@ -19,11 +19,11 @@ def show_plan(plan: Row) -> None:
         return
     hosts = format_count(len(plan["hosts"]), "host")
     if len(plan["clusters"]) == 1:
-        hosts += f" of cluster {plan['clusters'][0]['name']}"
+        hosts += f" in cluster {plan['clusters'][0]['name']}"
     if plan["passed"]:
         _print("", [f"{hosts} would take {format_duration(plan['duration_s'])}, in this order:"])
     else:
-        _print("", [f"{hosts} in this order, with the times of the VMs that can leave:"])
+        _print("", [f"{hosts} in this order; times only cover the VMs that can be migrated:"])
     tables.show(output.console(), _columns(plan), "")
     if len(plan["clusters"]) > 1:
         _print("", map(cluster_line, plan["clusters"]))
@@ -33,7 +33,7 @@ def show_plan(plan: Row) -> None:
 
 def show_roll(roll: Row, *, with_reason: bool = False) -> None:
     forecast = format_duration(roll["plan"]["duration_s"])
-    _print(f"{roll['task']} {roll['status']}: ", [f"{_done(roll)} (forecast for all: {forecast})"])
+    _print(f"{roll['task']} {roll['status']}: ", [f"{_done(roll)} (forecast total: {forecast})"])
     columns = _columns(roll)
     if roll["status"] != "succeeded":
         columns.insert(1, Column("REACHED", [*(it["phase"] for it in roll["hosts"]), ""]))
@@ -80,7 +80,7 @@ def _columns(whole: Row) -> list[Column]:
 
 def _unprotected(whole: Row) -> list[str]:
     time_s = whole["unprotected_s"]
-    return [f"protected VMs lack a standby for {format_duration(time_s)}"] if time_s else []
+    return [f"protected VMs have no standby for {format_duration(time_s)}"] if time_s else []
 
 
 def _print(label: str, texts: Iterable[str]) -> None:

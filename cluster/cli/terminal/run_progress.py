@@ -116,7 +116,7 @@ class RunProgress(StatusLine):
             return f", at most {whole_seconds(self._limit.left_s)} left"
         if left_s is None:
             return ""
-        return f", {how} {whole_seconds(left_s)} left{'' if self._is_last else ' for them'}"
+        return f", {how} {whole_seconds(left_s)} left{'' if self._is_last else ' in this step'}"
 
     def _titled(self, text: str) -> str:
         return f"{text}; {self.title}" if self.title else text

@@ -151,7 +151,10 @@ def _explain(error: Exception) -> str:
         return explain_machine_error(of_machine)
     if isinstance(error, OSError):
         return str(error) or type(error).__name__
-    return f"{type(error).__name__}: {error} (a bug in fusion; FUSION_DEBUG=1 shows the traceback)"
+    return (
+        f"{type(error).__name__}: {error} (this is a bug in fusion; set FUSION_DEBUG=1 for a "
+        "traceback)"
+    )
 
 
 def _leave_pipe() -> None:

@@ -23,7 +23,7 @@ def parse_seeds(written: str) -> Sequence[int]:
     """
     ranges = [_range(part.strip(), written) for part in written.split(",")]
     if sum(map(len, ranges)) > MAX_SEEDS:
-        raise InvalidInput(f"--seeds: {written} is too many; at most {MAX_SEEDS:,} seeds at once")
+        raise InvalidInput(f"--seeds: {written} is too many; the limit is {MAX_SEEDS:,} seeds")
     if len(ranges) > 1:
         return tuple(dict.fromkeys(seed for each in ranges for seed in each))
     (only,) = ranges
@@ -35,8 +35,8 @@ def parse_seeds(written: str) -> Sequence[int]:
 def _first(count: int) -> range:
     if not 1 <= count <= MAX_SEEDS:
         raise InvalidInput(
-            f"--seeds: {count} is a count, from 1 to {MAX_SEEDS:,}; for seed {count} alone write "
-            f"--seed {count}"
+            f"--seeds: a single number is a count, and must be between 1 and {MAX_SEEDS:,}; to "
+            f"run only seed {count}, use --seed {count}"
         )
     return range(1, count + 1)
 
@@ -45,11 +45,11 @@ def _range(part: str, written: str) -> range:
     found = _RANGE.fullmatch(part)
     if found is None:
         raise InvalidInput(
-            f"--seeds: {written!r} is not a range; write for example 1..500, 1,2,5 or 500"
+            f"--seeds: {written!r} is not a valid range; for example, 1..500, 1,2,5 or 500"
         )
     first, last = int(found[1]), int(found[2] or found[1])
     if last < first:
-        raise InvalidInput(f"--seeds: {part} ends before it begins; write {last}..{first}")
+        raise InvalidInput(f"--seeds: {part} is backwards; use {last}..{first}")
     return range(first, last + 1)
 
 

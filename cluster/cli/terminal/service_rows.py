@@ -28,7 +28,7 @@ def service_columns(services: Iterable[pb.Service], now_s: float) -> list[Column
             "FOR", [format_duration(max(now_s - each.since_s, 0.0)) for each in found], right=True
         ),
         Column("MISSING", [format_group(each.reason) or "-" for each in found]),
-        Column("NO ANSWER FROM", [_with_hosts(each.silent) for each in found]),
+        Column("NOT RESPONDING", [_with_hosts(each.silent) for each in found]),
     ]
     if any(each.cut_off for each in found):
         columns.append(Column("LINKS TO OTHER MEMBERS", list(map(_links, found))))
@@ -37,7 +37,7 @@ def service_columns(services: Iterable[pb.Service], now_s: float) -> list[Column
 
 def leaders_of(services: Iterable[pb.Service]) -> str:
     leaders = [
-        f"{it.vm} ({it.host or 'on no host'}) of {each.name}"
+        f"{it.vm} ({it.host or 'no host'}) for {each.name}"
         for each in services
         if state_of(each) != "down"
         for it in each.leaders
@@ -69,9 +69,9 @@ def _lost(service: pb.Service, now_s: float, *, has_objective: bool) -> str:
 
 
 def _links(service: pb.Service) -> str:
-    how = {"unknown": "slow or lossy", "degraded": "cut or poor"}.get(state_of(service), "cut")
+    how = {"unknown": "slow or lossy", "degraded": "lost or degraded"}.get(state_of(service), "cut")
     return f"{how} at {_with_hosts(service.cut_off)}" if service.cut_off else "-"
 
 
 def _with_hosts(vms: Iterable[pb.Service.SilentVm]) -> str:
-    return format_names([f"{each.vm} ({each.host or 'on no host'})" for each in vms], NAMED) or "-"
+    return format_names([f"{each.vm} ({each.host or 'no host'})" for each in vms], NAMED) or "-"

@@ -50,18 +50,18 @@ def pair_lines(sites: Sites) -> Iterator[str]:
         elif site.answers:
             state = "both are reachable"
         elif other is not None:
-            state = "the link between the sites is down"
+            state = "the site link is down"
         else:
             since = f" for {format_duration(round(site.silent_s))}" if site.silent_s >= 0 else ""
-            state = f"{site.other} has not answered{since}"
+            state = f"{site.other} has not responded{since}"
         if other is not None and other.other == site.site:
             seen.add(site.other)
         yield f"{site.site} and {site.other}: {state}"
     for site in sites.paired:
         if site.ended:
             yield (
-                f"{site.site} has unprotected {some_of(site.ended)}; {site.other} may still have "
-                "replicas"
+                f"{site.site} has stopped protecting {some_of(site.ended)}; {site.other} may "
+                "still have replicas"
             )
 
 
@@ -72,21 +72,21 @@ def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
     if row["ended"]:
         old = row["copied_to"]
         yield (
-            f"{row['served_by']} has unprotected {name}, and runs its VMs; 'fusion site discard "
-            f"{name}' deletes the old VMs at {old}, and 'fusion site unprotect {name} --force' "
-            "keeps them there under other names"
+            f"{row['served_by']} has stopped protecting {name} and is running its VMs; use "
+            f"'fusion site discard {name}' to delete the old VMs at {old}, or 'fusion site "
+            f"unprotect {name} --force' to keep them there under new names"
         )
     elif serving is not None and all(group.name != name for group in serving.groups):
         yield (
-            f"no site runs {name}, because {serving.site} has lost the group; 'fusion site "
-            f"fail-over {name} --force' starts its last copy, and 'fusion site unprotect {name} "
-            "--force' deletes that copy"
+            f"{name} isn't running at either site because {serving.site} has lost the group; use "
+            f"'fusion site fail-over {name} --force' to start its last copy, or 'fusion site "
+            f"unprotect {name} --force' to delete that copy"
         )
     elif row["state"] == "overtaken":
         yield (
-            f"{row['copied_to']} has changes of {name} that {row['served_by']} lacks, so "
-            f"replication is stopped; 'fusion site discard {name}' or 'fusion site fail-back "
-            f"{name}' discards these changes"
+            f"replication of {name} has stopped because {row['copied_to']} has changes that "
+            f"{row['served_by']} doesn't; discard them with 'fusion site discard {name}' or "
+            f"'fusion site fail-back {name}'"
         )
     elif row["reason"]:
         yield f"{name}: {row['reason']}"
@@ -96,22 +96,22 @@ def group_remarks(row: Row, sites: Sites) -> Iterator[str]:
 
 def recovery_lines(row: Row, title: str) -> Iterator[str]:
     """Yield the result of a start of a group, and a line for each step."""
-    bound = f" (at most {format_duration(row['bound_s'])} expected)" if row["bound_s"] else ""
+    bound = f" (expected at most {format_duration(row['bound_s'])})" if row["bound_s"] else ""
     copy = f"from a copy that was {format_duration(round(row['copy_age_s']))} old"
     loss = {
-        "forced": f"{copy}; later changes are lost",
-        "test": f"{copy}; the test VMs are removed",
-    }.get(row["kind"], "nothing is lost")
+        "forced": f"{copy}; later changes were lost",
+        "test": f"{copy}; the test VMs have been removed",
+    }.get(row["kind"], "no data was lost")
     yield f"{title} after {format_duration(row['took_s'])}{bound}"
     for number, step in enumerate(row["steps"], 1):
         more = len(step["vms"]) - VMS_NAMED
         names = ", ".join(step["vms"][:VMS_NAMED]) + (f" and {more} more" if more > 0 else "")
         at_s = step["answered_s"]
-        when = "no answer" if at_s is None else f"answered after {format_duration(at_s)}"
+        when = "no response" if at_s is None else f"responded after {format_duration(at_s)}"
         yield f"  {number}. {names}: {when}"
     yield f"  {loss}"
     if row["uncopied"]:
         yield (
-            "  not recovered, and removed from the group for lack of a copy: "
+            "  not recovered, and removed from the group because no copy exists: "
             f"{some_of(row['uncopied'])}"
         )

@@ -64,8 +64,8 @@ def _logs() -> str:
     except FusionError:
         folder = f"{home()}/DATACENTER/run-*/logs"
     return (
-        "'fusion events' shows the event log, and 'fusion vm logs VM' the output of a VM's "
-        f"program. The log files of the VRM and the hosts are in {folder}"
+        "'fusion events' shows the event log, and 'fusion vm logs VM' shows the output of a VM's "
+        f"program. The VRM and host log files are in {folder}"
     )
 
 

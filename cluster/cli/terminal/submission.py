@@ -180,7 +180,7 @@ async def watch(client: RemoteConnection, tasks: Sequence[vrm.Task]) -> list[vrm
         try:
             return list(await asyncio.gather(*(until_ended(task) for task in tasks)))
         except asyncio.CancelledError:
-            output.note("the tasks continue; see 'fusion task list'")
+            output.note("the tasks are still running; see 'fusion task list'")
             raise
 
 

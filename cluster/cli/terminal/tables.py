@@ -54,7 +54,7 @@ COLOURS = {
 }
 #: Words of health for the states of hosts that do not report.
 _HOST_TROUBLES = {
-    "disconnected": HostTrouble.SILENT,
+    "disconnected": "not responding",
     "isolated": HostTrouble.CUT_OFF,
     "faulty": HostTrouble.DEAD,
 }

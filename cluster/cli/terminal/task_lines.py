@@ -35,5 +35,5 @@ def task_lines(outcome: SubmissionOutcome, done: Callable[[vrm.Task], str]) -> l
         if status == "succeeded":
             lines.append(f"{name}: {done(task)}")
         elif status not in ENDED:
-            lines.append(f"{name}: {task.kind} continues as task {task.id}")
+            lines.append(f"{name}: {task.kind} is running as task {task.id}")
     return lines

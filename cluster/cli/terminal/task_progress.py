@@ -50,7 +50,7 @@ class TaskProgress:
                 title = name if terse else f"{task.kind} {name}"
                 self._bars[task.id] = self._progress.add_task(title, total=100, reason="")
         else:
-            title = f"{tasks[0].kind} of {len(tasks)}"
+            title = f"{len(tasks)} {tasks[0].kind} tasks"
             self._together = self._progress.add_task(title, total=len(tasks), reason="")
 
     def __enter__(self) -> TaskProgress:

@@ -26,7 +26,7 @@ def time_lines(datacenter: str, status: TimeStatus) -> Iterator[str]:
     )
     yield f"{datacenter} is at {format_duration(status.now_s)}; {state}"
     if status.follows_wall_clock:
-        yield "its time follows the wall clock, since it runs on several machines"
+        yield "time follows the wall clock because the datacenter is running on several machines"
     if status.is_behind and status.waits_for:
         yield f"the slowest process is {status.waits_for}"
     if waits := format_waits(status.waited_s):

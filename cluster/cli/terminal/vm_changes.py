@@ -12,7 +12,7 @@ def changes_at_restart(vm: vrm.Vm) -> str:
     texts = {
         "vcpus": lambda spec: format_count(spec.vcpus, "vCPU"),
         "memory_bytes": lambda spec: f"{format_size(spec.memory_bytes)} of memory",
-        "vnics": lambda spec: format_count(len(spec.vnics), "network card"),
+        "vnics": lambda spec: format_count(len(spec.vnics), "NIC"),
         "gpu": lambda spec: gpu_text(spec.gpu, shared=spec.gpu_shared),
     }
     change = vm.at_restart

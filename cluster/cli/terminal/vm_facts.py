@@ -22,7 +22,7 @@ from fusion.vms.guest_faults.faults import GuestFault
 
 def _cpu_used(vm: vrm.Vm) -> str:
     if vm.state == common.VM_STATE_UNKNOWN:
-        return "unknown: its host does not report"
+        return "unknown: its host is not reporting"
     return f"{format_mhz(vm.cpu_used_mhz)}, demand {format_mhz(vm.cpu_demand_mhz)}"
 
 
@@ -35,9 +35,11 @@ def _disk(vm: vrm.Vm) -> str:
 def vm_facts(vm: vrm.Vm, pair: Row | None) -> dict[str, str]:
     """Return the lines of ``vm show``; ``pair`` is the VM's fault tolerance, if it has that."""
     spec, cpu = vm.spec, vm.spec.cpu
-    share = f", shared: {spec.gpu_percent:g} % of one under full load" if spec.gpu_shared else ""
+    share = (
+        f", shared: {spec.gpu_percent:g} % of one GPU under full load" if spec.gpu_shared else ""
+    )
     ha_off = f"off; turn it on with 'fusion vm set {spec.name} --ha'"
-    binding = "Belongs to host" if spec.belongs_to_host else "Pinned to"
+    binding = "Home host" if spec.belongs_to_host else "Pinned to"
     bound = {binding: spec.pinned_to, "GPU": spec.gpu and f"{spec.gpu}{share}"}
     return {
         "VM": f"{spec.name} ({vm.id})",
@@ -45,11 +47,11 @@ def vm_facts(vm: vrm.Vm, pair: Row | None) -> dict[str, str]:
         "Cluster": spec.cluster,
         "Host": vm.host or "none",
         "Group": vm.group or "none",
-        "Processors": f"{spec.vcpus} vCPU of {format_mhz(spec.vcpu_mhz)}",
+        "CPUs": f"{format_count(spec.vcpus, 'vCPU')} at {format_mhz(spec.vcpu_mhz)}",
         "Memory": _memory(vm),
-        **({"At the next restart": changes_at_restart(vm)} if vm.HasField("at_restart") else {}),
+        **({"At next restart": changes_at_restart(vm)} if vm.HasField("at_restart") else {}),
         **(
-            {"Automatic scaling": f"{spec.auto_scale.least}..{spec.auto_scale.most} vCPUs"}
+            {"Autoscaling": f"{spec.auto_scale.least}..{spec.auto_scale.most} vCPUs"}
             if spec.HasField("auto_scale")
             else {}
         ),
@@ -63,15 +65,19 @@ def vm_facts(vm: vrm.Vm, pair: Row | None) -> dict[str, str]:
         "HA": "on, if its cluster has HA" if spec.ha else ha_off,
         **vm_ft_facts(spec.name, pair),
         "Autostart": _autostart(spec),
-        **({"Start": f"given up without storage {vm.given_up_for}"} if vm.given_up_for else {}),
-        **({"Boot needs": _needs(spec)} if spec.boot_needs else {}),
+        **(
+            {"Start": f"abandoned because storage {vm.given_up_for} was unavailable"}
+            if vm.given_up_for
+            else {}
+        ),
+        **({"Boot dependencies": _needs(spec)} if spec.boot_needs else {}),
         "CPU shares": str(cpu.shares),
         "CPU limit": format_mhz(cpu.limit_mhz) if cpu.limit_mhz else "none",
         "CPU reservation": format_mhz(cpu.reservation_mhz) if cpu.reservation_mhz else "none",
         **({"CPU scheduling": "realtime"} if cpu.realtime else {}),
         **({"Disk device": spec.disk_device} if spec.disk_device else {}),
         "CPU used": _cpu_used(vm),
-        "CPU ready": f"{format_duration(vm.cpu_ready_s)} (time spent waiting for a processor)",
+        "CPU ready": f"{format_duration(vm.cpu_ready_s)} (time spent waiting for a CPU)",
         **({"Disk": _disk(vm)} if has_disk_load(vm) else {}),
         "Workload": _workload(workload_row(spec.workload)),
         "Boot, shutdown": f"{format_duration(spec.boot_s)}, {format_duration(spec.shutdown_s)}",
@@ -118,7 +124,7 @@ def _memory(vm: vrm.Vm) -> str:
     shared, clones = format_size(vm.shared_memory.bytes), vm.shared_memory.clones
     phrase = f"{size}, {profile}, {format_size(used_bytes(vm.spec))} in use"
     if vm.spec.counts_used_memory:
-        phrase += f"; takes {format_size(counted_bytes(vm.spec))} of its host"
+        phrase += f"; counts as {format_size(counted_bytes(vm.spec))} on its host"
     if not clones:
         return phrase
     return f"{phrase}; {shared} of it shared with {format_count(clones, 'clone')}"

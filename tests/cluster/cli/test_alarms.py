@@ -34,7 +34,7 @@ def _served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 def test_active_alarms_are_listed_with_their_text_as_it_is(fusion: Fusion) -> None:
     heading, line = fusion("alarm", "list").out.splitlines()
-    assert heading.split()[:6] == ["SERIAL", "RAISED", "LEVEL", "ALARM", "ABOUT", "STATUS"]
+    assert heading.split()[:6] == ["SERIAL", "RAISED", "LEVEL", "ALARM", "OBJECT", "STATUS"]
     assert line.split()[:6] == ["1", "0:00:07.0", "critical", "host.dead", "cna-02", "active"]
     assert "[b]dead[/b]" in line
     assert "\x1b" not in line + fusion("alarm", "show", "1").out
@@ -66,9 +66,9 @@ def test_an_alarm_is_acknowledged_and_then_cleared_by_hand(fusion: Fusion) -> No
     assert fusion("alarm", "acknowledge", "1").out == "1 host.dead cna-02: acknowledged\n"
     assert "Acknowledged  0:00:07.0 by ada" in fusion("alarm", "show", "1").out
     assert fusion("alarm", "clear", "--all").out == "1 host.dead cna-02: cleared\n"
-    assert fusion("alarm", "clear", "--all").out == "No alarm is active.\n"
-    assert fusion("alarm", "list").out == "No alarm is active.\n"
-    assert fusion("alarm", "list", "--name", "vm.*").out == "No such alarm is active.\n"
+    assert fusion("alarm", "clear", "--all").out == "No active alarms.\n"
+    assert fusion("alarm", "list").out == "No active alarms.\n"
+    assert fusion("alarm", "list", "--name", "vm.*").out == "No matching active alarms.\n"
     row = fusion("alarm", "show", "1", "--json").document
     assert (row["cleared_by"], row["acknowledged_by"], row["cleared_s"]) == ("ada", "ada", 7.0)
 
@@ -91,9 +91,9 @@ def test_thresholds_are_changed_one_by_one(fusion: Fusion) -> None:
     [
         ("show 99", "there is no alarm 99"),
         (f"show {2**63 - 1}", "there is no alarm 9223372036854775807"),
-        (f"show {2**63}", "9223372036854775808 is not possible; write"),
-        (f"clear {2**70}", "is not possible; write"),
-        (f"list --last {2**32}", "4294967296 is not possible; write"),
+        (f"show {2**63}", "9223372036854775808 is out of range; must be between"),
+        (f"clear {2**70}", "is out of range; must be between"),
+        (f"list --last {2**32}", "4294967296 is out of range; must be between"),
         ("acknowledge 1 99", "there is no alarm 99"),
         ("acknowledge 1 2", "alarm 2 (vm.held) is cleared already"),
         ("clear 2", "alarm 2 (vm.held) is cleared already"),

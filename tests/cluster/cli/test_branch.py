@@ -35,7 +35,7 @@ def check_several(folder: Path) -> None:
     changes = ("--then", "stop web-01", "--then", "pause web-02; host_crash cna-03 for 2s")
     said = command("replay", RECORD, "--until", "8s", *changes, "--json", "--out", f"{folder}/out")
     assert said.code == 0, said.err
-    assert "a different digest than the record" in said.err
+    assert "a different digest from the recorded run" in said.err
     document = said.document
     assert document["the_same"] is False
     stopped, paused = document["branches"]
@@ -86,8 +86,11 @@ def test_problems_of_a_branch_are_its_result() -> None:
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        ("--until 55s", "name a change: --then 'migrate db-01', or --without 'host_crash cna-03'"),
-        ("--out x", "name a change"),
+        (
+            "--until 55s",
+            "specify a change, such as --then 'migrate db-01' or --without 'host_crash cna-03'",
+        ),
+        ("--out x", "specify a change"),
         (
             "--then|stop web-01",
             "--until: name the time at which the branch begins, for example --until 55s",

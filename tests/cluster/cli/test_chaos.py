@@ -84,10 +84,11 @@ def test_a_dry_run_shows_whom_it_would_strike_and_touches_nothing(
     source = written(folder)
     said = fusion("chaos", "run", source, "--dry-run")
     assert said.code == 0
-    assert "at 2s for 6s: host_crash of cna-01, chosen at random from 3\n" in said.out
+    assert "at 2s for 6s: host_crash of cna-01, chosen at random out of 3\n" in said.out
     assert "blast radius:\n  1 host: cna-01\n" in said.out
     assert (
-        "  and whichever of 4 VMs run on these hosts at that time\nnothing was started" in said.out
+        "  and up to 4 VMs, depending on which are running on these hosts at the time\n"
+        "nothing was started" in said.out
     )
     document = fusion("chaos", "run", source, "--dry-run", "--json").document
     assert document["blast_radius"] == document["faults"][0]["targets"] == ["cna-01"]
@@ -98,7 +99,7 @@ def test_a_dry_run_shows_whom_it_would_strike_and_touches_nothing(
 def test_whom_a_dry_run_cannot_know_it_describes(fusion: Fusion, folder: Path) -> None:
     fault = {**EXPERIMENT["faults"][0], "targets": {"host_of": "web-02"}}
     said = fusion("chaos", "run", written(folder, faults=[fault]), "--dry-run")
-    assert "host_crash of the host that runs web-02 at that time\n" in said.out
+    assert "host_crash of the host running web-02 at the time\n" in said.out
     assert "blast radius:\n  3 hosts: cna-01, cna-02, cna-03\n" in said.out
 
 
@@ -200,7 +201,7 @@ def test_many_seeds_that_take_long_say_why_once(
     said = fusion("chaos", "run", written(folder), "--seeds", "1..50", "--jobs", "2")
     assert said.err.count("3 hosts with a heartbeat every 1s and 2 clients") == 1
     assert said.err.count("to speed it up") == 1
-    assert "to go: 3 hosts" in said.err
+    assert "to go: most of the time goes to 3 hosts" in said.err
 
 
 @pytest.mark.parametrize("world", ["live", "simulated"])
@@ -215,9 +216,9 @@ def test_ctrl_c_before_anything_was_measured_is_told_in_a_line(
     monkeypatch.setattr("cluster.tools.chaos.simulated.simulated_experiment.carry_out", interrupted)
     said = fusion("chaos", "run", written(folder), "--world", world, "--report", "report")
     assert said.code == 4
-    assert "\naborted: It was interrupted before anything was measured.\n" in said.out
+    assert "\naborted: The run was interrupted before anything was measured.\n" in said.out
     assert "could not be measured" not in said.out
-    assert "It was interrupted" in (folder / "report" / "report.html").read_text()
+    assert "The run was interrupted" in (folder / "report" / "report.html").read_text()
 
 
 @pytest.mark.parametrize(
@@ -265,7 +266,7 @@ def test_a_fault_that_a_world_does_not_have_is_refused_by_a_dry_run(
     monkeypatch.delenv("RAY_ADDRESS", raising=False)
     fault = {**EXPERIMENT["faults"][0], "kind": "node_loss"}
     source = written(folder, faults=[fault])
-    for world, why in (("simulated", "set hosts_per_process"), ("live", "has a single Ray node")):
+    for world, why in (("simulated", "set hosts_per_process"), ("live", "has only one Ray node")):
         said = fusion("chaos", "run", source, "--dry-run", "--world", world)
         assert (said.code, said.out) == (2, "")
         assert why in said.err
@@ -339,7 +340,7 @@ def test_what_is_drawn_at_random_can_be_run_again(fusion: Fusion, folder: Path) 
     assert len(kinds) > 1
     refused = fusion(*drawn)
     assert (refused.code, refused.out) == (2, "")
-    assert "random-4.yaml: exists, and files are not overwritten" in refused.err
+    assert "random-4.yaml: already exists; choose another file" in refused.err
 
 
 @pytest.mark.parametrize(("ha", "when"), [("true", "edge"), ("false", "start")])
@@ -390,40 +391,60 @@ def test_each_option_of_experiments_is_refused_for_a_running_datacenter(
     for name in sorted(options.keys() - {"--datacenter", "--every", "--for", "--seed", "--json"}):
         value = [] if options[name].is_flag else ["simulated" if name == "--world" else "0"]
         said = fusion("chaos", "random", "-d", "small", "--every", "9s", name, *value)
-        assert (said.code, f"{name}: only for an experiment" in said.err) == (2, True), said.err
+        assert (said.code, f"{name}: only applies to experiments" in said.err) == (2, True), (
+            said.err
+        )
 
 
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
         (["run", "nothing-dies"], "'nothing-dies' is neither a file nor a packaged experiment"),
-        (["run", "a-noisy-neighbour", "--seeds", "5..1"], "--seeds: 5..1 ends before it begins"),
-        (["run", "a-noisy-neighbour", "--seeds", "1..2", "--seed", "1"], "exclude each other"),
-        (["run", "a-noisy-neighbour", "--seeds", "1..2", "--world", "live"], "exclude each other"),
-        (["run", "a-noisy-neighbour", "--netns"], "--netns: only with --world live"),
-        (["run", "a-noisy-neighbour", "--speed", "2"], "--speed: only with --world live"),
+        (["run", "a-noisy-neighbour", "--seeds", "5..1"], "--seeds: 5..1 is backwards"),
+        (["run", "a-noisy-neighbour", "--seeds", "1..2", "--seed", "1"], "can't be used together"),
+        (
+            ["run", "a-noisy-neighbour", "--seeds", "1..2", "--world", "live"],
+            "can't be used together",
+        ),
+        (["run", "a-noisy-neighbour", "--netns"], "--netns: requires --world live"),
+        (["run", "a-noisy-neighbour", "--speed", "2"], "--speed: requires --world live"),
         (
             ["run", "a-noisy-neighbour", "--world", "live", "--speed", "0"],
             "speed: 0 is not possible",
         ),
         (["run", "small.yaml"], "small.yaml is a datacenter file; an experiment names it by"),
-        (["run", "a-noisy-neighbour", "--jobs", "2"], "--jobs: a single run uses one process"),
-        (["compare", "a-noisy-neighbour"], "compare: one experiment is not enough"),
-        (["compare", "a-noisy-neighbour", "--drs", "off"], "for example --drs off,automatic"),
-        (["compare", "a-noisy-neighbour", "--drs", "off,"], "--drs: '' is unknown; write off, man"),
-        (["run", "a-noisy-neighbour", "--drs", "no"], "--drs: 'no' is unknown; write off, manual"),
-        (["run", "a-noisy-neighbour", "--drs", "off", "--world", "live"], "--drs: only in the sim"),
+        (
+            ["run", "a-noisy-neighbour", "--jobs", "2"],
+            "--jobs: requires --seeds A..B or --remedies",
+        ),
+        (["compare", "a-noisy-neighbour"], "compare: nothing to compare with"),
+        (["compare", "a-noisy-neighbour", "--drs", "off"], "such as --drs off,automatic"),
+        (
+            ["compare", "a-noisy-neighbour", "--drs", "off,"],
+            "--drs: unknown value ''; use off, man",
+        ),
+        (["run", "a-noisy-neighbour", "--drs", "no"], "--drs: unknown value 'no'; use off, manual"),
+        (
+            ["run", "a-noisy-neighbour", "--drs", "off", "--world", "live"],
+            "--drs: only available in the sim",
+        ),
         (
             ["random", "--for", "10s", "--every", "30s"],
-            "--every: must be above 0 and below --for",
+            "--every: must be greater than 0 and shorter than --for",
         ),
-        (["random", "--for", "999ms", "--every", "1ms"], "--for: an experiment needs at least 1s"),
+        (
+            ["random", "--for", "999ms", "--every", "1ms"],
+            "--for: an experiment must last at least 1s",
+        ),
         (["random", "--every", "9s"], "--for: an experiment needs a duration"),
         (["random", "-d", "small", "--every", "999ms"], "--every: must be at least 1s"),
-        (["random", "-d", "small", "--every", "9s", "--for", "9s"], "and below --for"),
+        (["random", "-d", "small", "--every", "9s", "--for", "9s"], "and shorter than --for"),
         (["random", "-d", "small", "--every", "1s"], "running"),
-        (["random", "small.yaml", "-d", "small", "--every", "9s"], "FILE: only for an experiment"),
-        (["random", "--for", "1m", "--every", "9s", "--netns"], "only with --world live"),
+        (
+            ["random", "small.yaml", "-d", "small", "--every", "9s"],
+            "FILE: only applies to experiments",
+        ),
+        (["random", "--for", "1m", "--every", "9s", "--netns"], "requires --world live"),
     ],
 )
 def test_bad_input_is_refused(
@@ -437,7 +458,7 @@ def test_bad_input_is_refused(
 
 @pytest.mark.parametrize(
     ("words", "message"),
-    [("", "--datacenter: only with --world live"), ("--world live", "lab is not running")],
+    [("", "--datacenter: requires --world live"), ("--world live", "lab is not running")],
 )
 def test_a_named_datacenter_has_to_run(fusion, monkeypatch, tmp_path, words, message):
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))

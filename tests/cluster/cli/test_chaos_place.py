@@ -69,8 +69,11 @@ def test_another_one_is_launched_beside_a_datacenter_that_differs(
         place(monkeypatch, experiment, silent).why == "differs from the experiment in its clients"
     )
     same = experiment.datacenter
-    assert place(monkeypatch, experiment, same, speed=2.0).why == "runs at speed 1"
-    assert place(monkeypatch, experiment, same, netns=True).why == "runs without namespaces"
+    assert place(monkeypatch, experiment, same, speed=2.0).why == "is running at speed 1"
+    assert (
+        place(monkeypatch, experiment, same, netns=True).why
+        == "is running without network namespaces"
+    )
 
 
 def test_running_clients_are_used_and_missing_ones_are_added(experiment: Loaded) -> None:

@@ -52,7 +52,7 @@ def test_of_a_vm_whose_host_is_silent_nobody_knows_what_it_uses(
     (unknown, *_) = fusion("vm", "list", "--json").document["vms"]
     assert (unknown["cpu_used_mhz"], unknown["cpu_demand_mhz"]) == (None, None)
     assert "unknown" in fusion("vm", "list").out
-    assert "unknown: its host does not report" in fusion("vm", "show", "web-01").out
+    assert "unknown: its host is not reporting" in fusion("vm", "show", "web-01").out
 
 
 @pytest.mark.parametrize("profile", ["", "none"])

@@ -189,7 +189,7 @@ def test_what_is_lost_is_said(served: Served, fusion: Fusion) -> None:
     said = fusion("client", "list", "--verify", "--json")
     assert said.code == 0
     assert [client["lost_durable"] for client in said.document["clients"]] == [3, 0]
-    assert "VM web-01 has lost 3 entries of client shop that it had acknowledged" in said.err
+    assert "VM web-01 lost 3 entries from client shop after acknowledging them" in said.err
 
 
 def test_a_ledger_that_cannot_be_read_is_said(served: Served, fusion: Fusion) -> None:
@@ -205,7 +205,7 @@ def test_figures_from_sums_are_marked(served: Served, fusion: Fusion) -> None:
     served.gateway.clients = [a_client("shop", summed=100, gaps=[], gaps_since_s=126.0)]
     assert fusion("client", "list", "--json").document["clients"][0]["summed"] == 100
     assert "are aggregated" in fusion("client", "list").err
-    assert "gaps of clients in the first 2m" in fusion("failover", "list").err
+    assert "client gaps from the first 2m" in fusion("failover", "list").err
 
 
 def test_a_datacenter_without_a_gateway_has_no_clients(
@@ -300,7 +300,7 @@ def test_a_gateway_that_keeps_silent(
     assert "the gateway of demo at 127.0.0.1:1 does not answer" in said.err
     said = fusion("failover", "list", "--json")
     assert (said.code, said.document["failovers"][0]["client"]) == (0, None)
-    assert "the gaps of clients are unknown" in said.err
+    assert "client gaps are unknown" in said.err
 
 
 def test_nothing_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fusion: Fusion) -> None:

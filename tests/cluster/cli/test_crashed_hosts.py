@@ -33,7 +33,7 @@ def test_status_lists_the_crashed_host_that_heal_powers_on(dc, fusion):
     assert "crashed_hosts" not in fusion("chaos", "status", "--json").document
     fusion("host", "crash", "a1")
     assert fusion("chaos", "status", "--json").document["crashed_hosts"] == [{"name": "a1"}]
-    assert "a1 has crashed; 'fusion chaos heal' powers it on" in fusion("chaos", "status").out
+    assert "a1 has crashed; run 'fusion chaos heal' to power it on" in fusion("chaos", "status").out
     healed = fusion("chaos", "heal", "--json").document
     assert [fault["targets"] for fault in healed["healed"]] == [["b1"]]
     assert healed["crashed_hosts"] == [{"name": "a1", "failure": ""}]

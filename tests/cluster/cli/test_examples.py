@@ -36,7 +36,7 @@ def test_another_schema_is_kept(fusion: Fusion, tmp_path: Path) -> None:
     (tmp_path / "datacenter.schema.json").write_text("mine")
     said = fusion("example", "demo", str(tmp_path))
     assert said.code == 0
-    assert "exists with other content, and is kept" in said.err
+    assert "already exists with different content and was not overwritten" in said.err
     assert (tmp_path / "datacenter.schema.json").read_text() == "mine"
 
 

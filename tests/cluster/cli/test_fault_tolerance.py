@@ -78,7 +78,7 @@ def fake(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakePairs]
 def test_vms_are_protected_and_listed(fusion: Fusion, fake: FakePairs) -> None:
     said = fusion("vm", "protect", "db-01", "--to", "cna-02", "--interval", "100ms")
     assert said.out == "db-01: is protected after 2s, by a standby on cna-02\n"
-    assert "then a checkpoint every 100ms, with a pause of 1ms" in " ".join(said.err.split())
+    assert "then a checkpoint every 100ms with a 1ms pause" in " ".join(said.err.split())
     (order,) = fake.protected
     assert (order.host, order.settings.interval_s, order.settings.timeout_s) == ("cna-02", 0.1, 0.5)
     assert fusion("ft", "switch", "db-01").out == "db-01: switched over to its standby in 2s\n"

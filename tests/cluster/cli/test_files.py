@@ -119,7 +119,7 @@ def test_traces_are_of_the_format_and_of_the_seed(tmp_path: Path) -> None:
 def test_traces_overwrite_nothing(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "mine").write_text("precious")
     assert run(["traces", str(tmp_path), "--count", "1"]) == 2
-    assert "files are not overwritten" in capsys.readouterr().err
+    assert "not empty; specify a new or empty folder" in capsys.readouterr().err
     assert [file.name for file in tmp_path.iterdir()] == ["mine"]
     assert run(["traces", str(tmp_path / "mine"), "--count", "1"]) == 2
     assert run(["traces", str(tmp_path / "mine" / "below"), "--count", "1"]) == 2

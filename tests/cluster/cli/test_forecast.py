@@ -41,12 +41,12 @@ def test_each_vm_and_service_has_a_line(
     show(FOUND)
     lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
     assert lines == [
-        "host_crash of cna-03, until it is healed, simulated from the present state:",
-        "VM ON RESTARTS ON RUNS AFTER DOWNTIME",
+        "host_crash of cna-03, until healed, simulated from the current state:",
+        "VM ON RESTARTS ON RUNNING AFTER DOWNTIME",
         "web-03 cna-03 cna-05 12.3 s 12.4 s",
         "db-03 cna-03 - - until healed",
         "db-03: already down: no host with room for db-03",
-        "web-03 takes longest: 12s boot of web-03",
+        "web-03 takes the longest: 12s boot of web-03",
         "restart times can vary by ±1.0 s",
         "service shop: down until the fault is healed (all db-*)",
         "why: no host with room for db-03",
@@ -73,4 +73,4 @@ def test_vms_that_stay_down_for_one_cause_share_a_line(capsys: pytest.CaptureFix
     assert "stays down" in row
     assert shared == "a, b, c, d, e and 5 more: no HA for these VMs (vms.ha)"
     assert own == "db-03: no host with room for db-03"
-    assert service == "service shop: down also after the fault (all db-*)"
+    assert service == "service shop: down even after the fault is healed (all db-*)"

@@ -46,14 +46,14 @@ def test_groups_name_only_options_that_exist(commands: dict[str, Any]) -> None:
 
 def test_commands_are_listed_in_their_groups(fusion: Fusion) -> None:
     text = fusion("--help").out
-    assert re.findall(r"─ (Commands [\w ]+) ─", text) == list(COMMAND_GROUPS["fusion"])
+    assert re.findall(r"─ (\w[\w ]+) ─", text) == ["Options", *COMMAND_GROUPS["fusion"]]
 
 
 @pytest.mark.parametrize("columns", ["80", "120"])
 def test_the_first_steps_stay_on_a_terminal_of_30_lines(fusion, monkeypatch, columns):
     monkeypatch.setenv("COLUMNS", columns)
     screen = "\n".join(fusion("--help").out.splitlines()[-29:])  # the prompt takes one line
-    _, title, beginners = screen.partition("Commands to begin with")
+    _, title, beginners = screen.partition("Getting started")
     assert title
     assert re.findall(r"│ ([a-z]+)  ", beginners) == ["demo", "up", "chaos", "import"]
     steps = re.findall(r"  fusion ([a-z]+)", beginners)

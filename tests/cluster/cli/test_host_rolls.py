@@ -80,7 +80,7 @@ def test_a_dry_run_names_the_vms_that_block_it(dc, fusion):
     assert fusion(*ROLL, "h1", "--dry-run", "--json").document["plans"][0]["passed"]
     for words in (["h*"], ["x*"], ["h1", "--work", "soon"]):
         assert fusion(*ROLL, *words).code == 2
-    assert fusion(*LIST).out == "There was no rolling maintenance.\n"
+    assert fusion(*LIST).out == "No rolling maintenance has been run.\n"
 
 
 def test_the_status_has_a_roll_only_while_it_is_under_way(dc, fusion):
@@ -122,7 +122,7 @@ def test_the_refused_plan_of_a_large_estate_fits_on_a_screen(tmp_path, monkeypat
     assert max(map(len, lines)) <= 80
     patched = (*large_export.HEALTHY, *large_export.WITHOUT_HA)
     for shape in large_export.SHAPES:
-        assert f"{shape.name}: {'can be' if shape.name in patched else 'refused'}" in answer.out
+        assert f"{shape.name}: {'can be' if shape.name in patched else 'blocked'}" in answer.out
     assert answer.out.count(" lacks ") == 2 * len(large_export.OVERFILLED)
     assert answer.out.count("no other host") == len(large_export.WITH_ONE_HOST)
     assert answer.out.count("memory_overcommit") == 1

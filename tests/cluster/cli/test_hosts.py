@@ -90,7 +90,7 @@ def test_vms_leave_a_host_by_migration_and_come_back(served: ServedVrm, fusion: 
 def test_no_wait_names_the_task(served: ServedVrm, fusion: Fusion) -> None:
     served.vrm.never_ends = True
     said = fusion("host", "off", "cna-01", "--no-wait")
-    assert (said.code, said.out) == (0, "cna-01: host.power-off continues as task t-000001\n")
+    assert (said.code, said.out) == (0, "cna-01: host.power-off is running as task t-000001\n")
 
 
 def test_a_task_that_fails_exits_1_with_its_reason(served: ServedVrm, fusion: Fusion) -> None:
@@ -161,9 +161,9 @@ def test_the_memory_of_a_host_shows_which_vms_are_slow_and_why(
     *lines, note = fusion("host", "memory", "cna-01").out.splitlines()
     assert note.startswith("Hidden columns: ZERO, BALLOON ")
     assert lines[1].endswith("6 GiB of 8 GiB (75 %)")
-    assert lines[3] == "Swapped out        1 GiB, since 0:01:00.0 after the launch"
+    assert lines[3] == "Swapped out    1 GiB, since 0:01:00.0 after launch"
     slow = " ".join(lines[-2].split())
-    assert slow == "slow 4 GiB 2 GiB 3 GiB 1 GiB 25.0 % reads 120 swapped pages a second"
+    assert slow == "slow 4 GiB 2 GiB 3 GiB 1 GiB 25.0 % swapping in 120 pages per second"
     assert lines[-1].split()[0] == "fast"
     found = json.loads(fusion("host", "memory", "cna-01", "--json").out)
     assert (found["free_bytes"], found["mechanisms"][0]["active"]) == (2 * gib, True)
@@ -228,8 +228,8 @@ def test_nodes_and_cpus_replace_each_other(served: ServedVrm, fusion: Fusion) ->
 @pytest.mark.parametrize(
     ("option", "cpus", "explanation"),
     [
-        ("--cpus", "4", "physical processor 4 of their host; for 4 vCPUs, give '--vcpus 4'"),
-        ("--cpus", "0-1", "physical processors 0-1 of their host; the number of vCPUs is --vcpus"),
+        ("--cpus", "4", "physical host CPU 4; for 4 vCPUs, use '--vcpus 4'"),
+        ("--cpus", "0-1", "physical host CPUs 0-1; the number of vCPUs is --vcpus"),
         ("--cpus", "auto", ""),
         ("--pin-cpus", "4", ""),
     ],
@@ -280,7 +280,7 @@ def test_the_slowest_vms_of_a_host_come_first(served: ServedVrm, fusion: Fusion)
     assert lines[1:] == [
         "slow 0 MHz 1.3 GHz 52 % 65 % 20 % 30ms normal",
         "quick 100 MHz 100 MHz 100 % 100 % 0 % - realtime",
-        "Dom0 needs 0.50 of its 2 cores for networks, disks and migrations.",
+        "Dom0 needs 0.50 of its 2 cores for networking, disk I/O and migrations.",
     ]
     found = json.loads(fusion("host", "cpu", "cna-01", "--json").out)
     assert [vm["speed"] for vm in found["vms"]] == [0.52, 1.0]

@@ -49,4 +49,4 @@ def test_the_name_of_a_program_is_no_export(
     monkeypatch.chdir(tmp_path)
     written = export(tmp_path / "csv")
     assert run(["import", "rvtools", str(written)]) == 2
-    assert f"write 'fusion import {written} estate.yaml'" in capsys.readouterr().err
+    assert f"just run 'fusion import {written} estate.yaml'" in capsys.readouterr().err

@@ -29,7 +29,7 @@ def found(fusion, export) -> list[str]:
 def test_a_sound_estate_is_told_so(tmp_path, fusion):
     export = vsphere_export(tmp_path, [LARGE, LARGE | {"Host": "h2"}], {}, hosts=2)
     assert found(fusion, export) == [
-        "every running VM has HA, and each cluster has room for the failure of a host"
+        "every running VM has HA, and every cluster has the capacity to survive a host failure"
     ]
 
 
@@ -66,7 +66,7 @@ def test_the_next_command_works_as_it_is_printed(tmp_path, fusion, name):
 @pytest.mark.parametrize(
     ("vms", "finding"),
     [
-        ([SMALL | {"Powerstate": "poweredOff"}], "no VM is running"),
+        ([SMALL | {"Powerstate": "poweredOff"}], "no VMs are running"),
         ([SMALL | {"CPUs": 16}] * 2, "will not start"),
     ],
 )
@@ -83,7 +83,7 @@ def test_details_are_only_counted_on_the_terminal(tmp_path, fusion):
     document, printed = json.loads(fusion(*words, "--json").out), fusion(*words).out
     every, decisive = document["assumptions"], document["decisive_assumptions"]
     assert [each for each in every if each in printed] == decisive
-    assert f"assumed: {len(every) - len(decisive)} further details" in printed
+    assert f"assumed: {len(every) - len(decisive)} more details" in printed
     assert any("one rack" in each for each in decisive)
     assert not any("dom0" in each for each in decisive)
     text = (tmp_path / "estate.yaml").read_text(encoding="utf-8")

@@ -51,7 +51,7 @@ def run(course: PlayedCourse, home: Path) -> Path:
 def test_a_datacenter_can_be_repeated_after_its_end(run: Path, fusion: Fusion) -> None:
     said = fusion("replay", "lab")
     assert said.code == 0, said.err
-    assert "lab: 1m20s repeated, with 1 request, 1 fault" in said.out
+    assert "lab: replayed 1m20s, with 1 request, 1 fault" in said.out
     assert "as in the live datacenter, 4 VMs ended on the same hosts" in said.out
     assert fusion("replay", str(run), "--json").document["live"] == {
         "vms": 4,

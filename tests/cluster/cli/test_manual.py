@@ -16,7 +16,7 @@ ROOT = Path(__file__).parents[3]
     ("arguments", "mistake"),
     [
         (("docs", "netwrok"), "did you mean network?"),
-        (("example", "dmo"), "there is no example 'dmo'; did you mean demo?"),
+        (("example", "dmo"), "example 'dmo' not found; did you mean demo?"),
     ],
 )
 def test_wrong_names_are_answered_with_close_ones(

@@ -168,7 +168,7 @@ def test_show_names_what_it_cannot_find(served, fusion, wanted, sentence):
         ({"outcome": "under way", "ended_s": -1}, "web-01: migrating from cna-01 to cna-02"),
         (
             {"outcome": "waiting", "started_s": -1, "ended_s": -1},
-            "web-01: waiting for its turn to leave cna-01",
+            "web-01: queued for migration from cna-01",
         ),
     ],
 )
@@ -209,7 +209,7 @@ def test_what_is_given_reaches_the_vrm_and_nothing_else(served: ServedVrm, fusio
 def test_no_wait_names_the_task(served: ServedVrm, fusion: Fusion) -> None:
     served.vrm.never_ends = True
     said = fusion("vm", "migrate", "web-01", "--no-wait")
-    assert (said.code, said.out) == (0, "web-01: vm.migrate continues as task t-000001\n")
+    assert (said.code, said.out) == (0, "web-01: vm.migrate is running as task t-000001\n")
 
 
 def test_a_vm_that_stays_is_a_failure_with_its_reason(served: ServedVrm, fusion: Fusion) -> None:
@@ -253,7 +253,7 @@ def test_a_dry_run_shows_checks_and_forecast_and_orders_nothing(
     assert lines[0] == "web-01: from cna-01 to cna-02"
     assert lines[2].split() == ["memory", "passed"]
     assert " ".join(lines[-2:]) == (
-        "It would take 12.1s in 4 rounds, send 1000 MiB of memory as 290 MiB on the network, and "
+        "It would take 12.1s and 4 rounds, transfer 1000 MiB of memory (290 MiB on the wire), and "
         "pause the guest for 290ms."
     )
     assert (served.vrm.orders, served.vrm.tasks) == ([], {})
@@ -317,7 +317,7 @@ def test_how_several_go_fits_a_terminal(fusion: Fusion) -> None:
         for task in tasks:
             shown.update(task)
     assert (
-        "web-02  45 % round 3, 4.1s to go: 412 MiB at 109.4 MiB/s, writes 30.2 MiB/s"
+        "web-02  45 % round 3, 4.1s to go: 412 MiB at 109.4 MiB/s, dirty 30.2 MiB/s"
     ) in written.getvalue()
 
 
@@ -383,7 +383,7 @@ def test_what_migration_depends_on_is_shown(served: ServedVrm, fusion: Fusion) -
 
 def test_nothing_was_migrated(served: ServedVrm, fusion: Fusion) -> None:
     served.vrm.migrations = []
-    assert fusion("migration", "list").out == "There were no migrations.\n"
+    assert fusion("migration", "list").out == "There have been no migrations.\n"
     assert "no migrations yet" in fusion("migration", "show").err
 
 
@@ -400,12 +400,12 @@ def test_a_task_under_way_shows_how_it_goes(served: ServedVrm, fusion: Fusion) -
     served.vrm.tasks["t-000001"].migration.CopyFrom(progress)
     row = fusion("task", "show", "t-000001", "--json").document
     assert (row["migration"]["phase"], row["migration"]["left_s"]) == ("pre-copy", 4.1)
-    phrase = "round 3, 4.1s to go: 412 MiB at 109 MiB/s, writes 30 MiB/s"
+    phrase = "round 3, 4.1s to go: 412 MiB at 109 MiB/s, dirty 30 MiB/s"
     assert progress_phrase(progress) == phrase
     assert phrase in fusion("task", "show", "t-000001").out
     progress.throttle_share, progress.left_s = 0.2, -1.0
     assert progress_phrase(progress) == (
-        "round 3: 412 MiB at 109 MiB/s, writes 30 MiB/s, slowed down by 20 %"
+        "round 3: 412 MiB at 109 MiB/s, dirty 30 MiB/s, throttled by 20 %"
     )
     progress.phase = agent_pb2.MIGRATION_PHASE_HAND_OVER
     assert "paused" in progress_phrase(progress)
@@ -415,5 +415,5 @@ def test_a_host_among_the_vms_is_taken_for_the_destination(
     served: ServedVrm, fusion: Fusion
 ) -> None:
     said = fusion("vm", "migrate", "web-01", "cna-02")
-    assert (said.code, said.err) == (2, "error: cna-02 is a host, not a VM; write '--to cna-02'\n")
+    assert (said.code, said.err) == (2, "error: cna-02 is a host, not a VM; use '--to cna-02'\n")
     assert not served.vrm.orders

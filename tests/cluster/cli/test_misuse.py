@@ -106,15 +106,15 @@ def test_without_an_idea_the_help_is_named(fusion: Fusion, typed: str) -> None:
 @pytest.mark.parametrize(
     ("typed", "sentence"),
     [
-        ("--json status", "--json belongs to a command; write it at the end"),
-        ("vm -d demo list", "-d belongs to a command; write it at the end"),
+        ("--json status", "--json must come after the command name"),
+        ("vm -d demo list", "-d must come after the command name"),
         ("sim demo --for", "Option '--for' requires an argument\n"),
         ("sim demo --for 1m --seed one", "'one' is not a whole number"),
-        ("sim demo --for 1m --seed -1", "-1 is too small; write at least 0"),
+        ("sim demo --for 1m --seed -1", "-1 is too small; the minimum is 0"),
         ("up demo --speed 10x", "'10x' is not a number"),
         ("apply shop.yaml", "'fusion host add', 'fusion vm create' or 'fusion vm set'; or edit"),
         ("cluster add test", "edit the datacenter file, then run 'fusion down'"),
-        ("traces out --count 0", "0 is not possible; write 1 to 100000"),
+        ("traces out --count 0", "0 is out of range; must be between 1 and 100000"),
     ],
 )
 def test_what_is_wrong_is_said_in_plain_words(fusion: Fusion, typed: str, sentence: str) -> None:

@@ -131,7 +131,7 @@ def test_firewalls_have_ordered_rules(fusion: Fusion) -> None:
     assert rows[0]["rules"] == ["allow migration from cna-02", "refuse migration from any"]
     assert fusion(*firewall, "remove", "cna-01", "2").code == 0
     assert fusion(*firewall, "remove", "cna-*").out == "cna-01 and 2 more: all rules removed\n"
-    assert "No host has firewall rules." in fusion(*firewall, "list").out
+    assert "No hosts have firewall rules." in fusion(*firewall, "list").out
 
 
 @pytest.mark.parametrize(

@@ -55,7 +55,7 @@ def _served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, clusters: list[str]
 
 def test_a_rule_that_is_broken_now_is_accepted_with_a_warning(fusion: Fusion) -> None:
     said = fusion(*SPREAD)
-    assert (said.code, said.out) == (0, "rule spread of cluster production added\n")
+    assert (said.code, said.out) == (0, "cluster production: rule spread added\n")
     assert "db-1 is on production-1, db-2 is on production-1" in said.err
     heading, row = fusion("drs", "rule", "list").out.splitlines()
     assert heading.split() == ["RULE", "CLUSTER", "REQUIREMENT", "ENABLED", "VIOLATION"]

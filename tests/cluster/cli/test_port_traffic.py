@@ -141,8 +141,8 @@ def test_a_capture_ends_after_its_count(ports: Ports, fusion: Fusion, tmp_path: 
     file, ports.missed = tmp_path / "new" / "web.pcapng", 5
     arguments = ("net", "capture", "web-01", "--write", str(file), "--count", "3")
     said = fusion(*arguments)
-    assert said.out == f"captured 3 frames of port web-01.0 in {file}\n"
-    assert "the frames of 10 requests are missing" in said.err
+    assert said.out == f"captured 3 frames from port web-01.0 to {file}\n"
+    assert "frames for 10 requests were missed" in said.err
     assert [row["frame.interface_name"] for row in read_valid(file, "frame.interface_name")] == [
         "web-01.0"
     ] * 3
@@ -191,7 +191,7 @@ def test_ctrl_c_leaves_a_complete_file(ports: Ports, tmp_path: Path) -> None:
         screen.until(lambda _: file.exists() and len(read_valid(file)) == 3)
         screen.press("C-c")
         shown = screen.until(lambda text: "code=0" in text.replace("code=$?", ""))
-    assert "3 frames of port web-01.0" in shown
+    assert "3 frames from port web-01.0" in shown
     assert len(read_valid(file)) == 3
 
 

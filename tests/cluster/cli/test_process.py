@@ -125,7 +125,7 @@ def test_ctrl_c_while_waiting_leaves_the_task_alone(served: ServedVrm) -> None:
         command.send_signal(signal.SIGINT)
         _, err = command.communicate(timeout=PATIENCE_S)
     assert command.returncode == 130
-    assert err == "the tasks continue; see 'fusion task list'\n"
+    assert err == "the tasks are still running; see 'fusion task list'\n"
 
 
 def test_a_reader_that_leaves_is_no_error(served: ServedVrm) -> None:

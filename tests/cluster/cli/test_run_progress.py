@@ -37,7 +37,9 @@ def terminal(monkeypatch: pytest.MonkeyPatch, columns: int = 80) -> Terminal:
     return made
 
 
-@pytest.mark.parametrize(("is_last", "left"), [(True, "20s left"), (False, "20s left for them")])
+@pytest.mark.parametrize(
+    ("is_last", "left"), [(True, "20s left"), (False, "20s left in this step")]
+)
 def test_steady_runs_show_the_time_left_without_a_thread(
     monkeypatch: pytest.MonkeyPatch, is_last: bool, left: str
 ) -> None:

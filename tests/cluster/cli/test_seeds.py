@@ -30,16 +30,16 @@ def test_seeds(written: str, seeds: list[int]) -> None:
 @pytest.mark.parametrize(
     ("written", "sentence"),
     [
-        ("", "'' is not a range; write for example 1..500, 1,2,5 or 500"),
-        ("1,", "'1,' is not a range"),
-        ("1..x", "'1..x' is not a range"),
-        ("-3", "'-3' is not a range"),
-        ("1.5", "'1.5' is not a range"),
-        ("5..1", "5..1 ends before it begins; write 1..5"),
-        ("0", "0 is a count, from 1 to 1,000,000; for seed 0 alone write --seed 0"),
-        ("1..2000000", "1..2000000 is too many; at most 1,000,000 seeds at once"),
+        ("", "'' is not a valid range; for example, 1..500, 1,2,5 or 500"),
+        ("1,", "'1,' is not a valid range"),
+        ("1..x", "'1..x' is not a valid range"),
+        ("-3", "'-3' is not a valid range"),
+        ("1.5", "'1.5' is not a valid range"),
+        ("5..1", "5..1 is backwards; use 1..5"),
+        ("0", "must be between 1 and 1,000,000; to run only seed 0, use --seed 0"),
+        ("1..2000000", "1..2000000 is too many; the limit is 1,000,000 seeds"),
         ("1..600000,700000..1300000", "is too many"),
-        ("9" * 30, "is not a range"),
+        ("9" * 30, "is not a valid range"),
     ],
 )
 def test_what_names_no_seeds(written: str, sentence: str) -> None:

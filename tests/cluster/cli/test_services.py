@@ -46,9 +46,9 @@ def test_those_that_are_not_up_are_listed_with_their_cause(
     assert "health: outage\n  data is down\n" in said.out
     assert fusion("status", "--json").document["health"]["summary"] == "data is down"
     lines = [line.split() for line in said.out.splitlines()[-3:]]
-    assert lines[0] == ["SERVICE", "STATE", "FOR", "MISSING", "NO", "ANSWER", "FROM"]
+    assert lines[0] == ["SERVICE", "STATE", "FOR", "MISSING", "NOT", "RESPONDING"]
     assert " ".join(lines[1]) == (
-        "data down 12s all db-* db-1 (cna-01), db-2 (cna-01), db-3 (on no host) and 2 more"
+        "data down 12s all db-* db-1 (cna-01), db-2 (cna-01), db-3 (no host) and 2 more"
     )
     assert lines[2] == ["idle", "unknown", "42s", "-", "-"]
     rows = {row["name"]: row for row in fusion("status", "--json").document["services"]}
@@ -76,10 +76,10 @@ def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion, monkeyp
         ),
     ]
     assert fusion("status").out.splitlines()[-3:] == [
-        "leaders: db-2 (cna-01) of data",
+        "leaders: db-2 (cna-01) for data",
         # Only web has another objective than the usual one.
-        "downtime since the launch: web 20s (at least 7.72 % of its 30-day error budget), data 15s",
-        "not measured since the launch: web 4s",
+        "downtime since launch: web 20s (at least 7.72 % of its 30-day error budget), data 15s",
+        "not measured since launch: web 4s",
     ]
     rows = fusion("status", "--json").document["services"]
     assert [(row["leader"], row["unmeasured_s"]) for row in rows] == [("db-2", 0), (None, 4)]

@@ -51,7 +51,7 @@ def test_a_run_is_summed_up(file: str, fusion: Fusion) -> None:
 
 def test_a_run_without_a_duration_takes_ten_minutes(file: str, fusion: Fusion) -> None:
     said = fusion("sim", file, "--json")
-    assert (said.code, said.err) == (0, "simulating 10m; --for sets another duration\n")
+    assert (said.code, said.err) == (0, "simulating 10m; use --for to change the duration\n")
     assert said.document["simulated_s"] == 600.0
 
 
@@ -78,25 +78,28 @@ def test_the_log_has_every_event_and_keeps_out_of_the_document(file: str, fusion
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (("--for", "0s"), "--for: 0s is too short; write for example 10m or 24h"),
+        (("--for", "0s"), "--for: 0s is too short; try 10m or 24h, for example"),
         (("--for", "soon"), "--for: 'soon' is not a duration"),
-        (("--for", "1s", "--seeds", "5..1"), "--seeds: 5..1 ends before it begins; write 1..5"),
-        (("--for", "1s", "--seeds", "1..x"), "--seeds: '1..x' is not a range"),
-        (("--for", "1s", "--seeds", "7x"), "--seeds: '7x' is not a range"),
+        (("--for", "1s", "--seeds", "5..1"), "--seeds: 5..1 is backwards; use 1..5"),
+        (("--for", "1s", "--seeds", "1..x"), "--seeds: '1..x' is not a valid range"),
+        (("--for", "1s", "--seeds", "7x"), "--seeds: '7x' is not a valid range"),
         (("--for", "1s", "--seeds", "1..2000000"), "--seeds: 1..2000000 is too many"),
-        (("--for", "1s", "--seeds", "1..2", "--seed", "1"), "--seed and --seeds exclude"),
-        (("--for", "1s", "--seeds", "1..2", "--log"), "--log: only for a single run"),
+        (
+            ("--for", "1s", "--seeds", "1..2", "--seed", "1"),
+            "--seed and --seeds can't be used together",
+        ),
+        (("--for", "1s", "--seeds", "1..2", "--log"), "--log: only works with a single run"),
         (("--for", "1s", "--seeds", "1..2", "--jobs", "0"), "'--jobs'"),
-        (("--for", "1s", "--jobs", "2"), "--jobs: a single run uses one process"),
+        (("--for", "1s", "--jobs", "2"), "--jobs: requires --seeds A..B"),
         (("--for", "1s", "--seed", "-1"), "'--seed'"),
         (
             ("--for", "1s", "--faults", "some"),
-            "--faults: 'some' is unknown; write random, aimed",
+            "--faults: unknown value 'some'; use random, aimed",
         ),
         (("--for", "1s", "--orders", "0s"), "--orders: 0s is too short"),
         (("--for", "1s", "--policy", "no.py:Such"), "--policy: no file no.py"),
-        (("--for", "1s", "--drs", "on"), "--drs: 'on' is unknown; write off, manual or automatic"),
-        (("--for", "1s", "--power-management", ""), "--power-management: '' is unknown"),
+        (("--for", "1s", "--drs", "on"), "--drs: unknown value 'on'; use off, manual or automatic"),
+        (("--for", "1s", "--power-management", ""), "--power-management: unknown value ''"),
     ],
 )
 def test_bad_options_are_refused(
@@ -148,7 +151,7 @@ def test_balancing_can_be_switched(tmp_path: Path, fusion: Fusion) -> None:
 def test_a_run_that_is_too_short_for_faults_or_orders_says_so(file: str, fusion: Fusion) -> None:
     said = fusion("sim", file, "--for", "20s", "--faults", "random", "--orders", "1s")
     assert said.code == 0
-    assert "too short for faults, since the last 3m of a run are left for recovery" in said.err
+    assert "too short for faults, because the last 3m of a run is reserved for recovery" in said.err
     assert "too short for --orders" in said.err
 
 
@@ -170,7 +173,7 @@ def test_a_violation_is_told_with_its_replay(
     said = fusion("sim", file, "--for", "10m", "--faults", "random", "--seed", "133")
     assert said.code == 1
     assert "violation of invariant 'no VM runs twice' at 12.500 s: VM is twice" in said.out
-    assert "last events of cna-02, i-00000003:" in said.out
+    assert "last events for cna-02, i-00000003:" in said.out
     assert "1.0 vrm x" in said.out
     replay = said.out.splitlines()[-1].removeprefix("replay: ")
     assert shlex.split(replay) == [

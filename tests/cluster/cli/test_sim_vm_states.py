@@ -17,4 +17,4 @@ def test_a_stopped_vm_counts_only_if_it_should_run(fusion, tmp_path, second, cou
     file.write_text(json.dumps(content), encoding="utf-8")
     text = " ".join(fusion("sim", str(file), "--for", "5m").out.split())
     assert ("stopped 50" in text) == counts
-    assert ("not counted: VMs that are meant to be off" in text) != counts
+    assert ("excludes VMs that are intentionally off" in text) != counts

@@ -205,11 +205,11 @@ def test_status_has_each_group_once(fusion: Fusion, sites):
 def test_a_site_whose_vrm_is_silent_is_left_out(fusion: Fusion, sites):
     arrange(sites, SERVES, FOLLOWS)
     sites["paris"].served.stop()
-    assert fusion("site", "status").out.startswith("lyon and paris: paris has not answered")
+    assert fusion("site", "status").out.startswith("lyon and paris: paris has not responded")
     assert fusion("site", "fail-over", "shop", "--force").out.splitlines() == [
-        "shop: served by lyon after 12s (at most 30s expected)",
-        "  1. web-01: answered after 12s",
-        "  from a copy that was 1m12s old; later changes are lost",
+        "shop: served by lyon after 12s (expected at most 30s)",
+        "  1. web-01: responded after 12s",
+        "  from a copy that was 1m12s old; later changes were lost",
     ]
 
 

@@ -92,7 +92,7 @@ def test_questions_about_a_datacenter_without_vms(tmp_path: Path, fusion: Fusion
     both = "--question=headroom", "--question=oversized"
     ended = fusion("study", str(file), *both, f"--report={tmp_path / 'out'}")
     assert ended.code == 0
-    assert ended.out.count("the file has no VMs that start") == 2
+    assert ended.out.count("the file doesn't start any VMs") == 2
 
 
 def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion) -> None:
@@ -117,10 +117,10 @@ def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion)
         (["--lose", "host"], "'host' does not name a part"),
         (["--lose", "host:h-9"], "there is no such host; there is for example h-1, h-2, h-3"),
         (["--lose", "rack:any+rack:any+rack:any"], "there are not so many"),
-        (["--lose", "rack:r1", "--policy", "static"], "not with --lose"),
+        (["--lose", "rack:r1", "--policy", "static"], "can't be used with --lose"),
         (["--question", "cost"], "'cost' is unknown; there are fewest-hosts"),
         (["--policy", "thr"], "there is no policy 'thr'"),
-        (["--faults", "random"], "a study simulates no faults; use 'fusion sim'"),
+        (["--faults", "random"], "a study doesn't simulate faults; use 'fusion sim'"),
         (["--for", "0s"], "0s is too short"),
         (["--vary", "threshold"], "has no values"),
     ],

@@ -58,7 +58,7 @@ def test_letter_case_of_names_does_not_matter(
 
 def test_a_study_of_centuries_is_refused_at_once(fusion: Fusion) -> None:
     ended = fusion("study", "demo", "--for", "99999999d")
-    assert (ended.code, "is too long; write at most 3650d" in ended.err) == (2, True)
+    assert (ended.code, "is too long; the maximum is 3650d" in ended.err) == (2, True)
 
 
 def test_a_workbook_is_to_be_imported_first(tmp_path: Path, fusion: Fusion) -> None:

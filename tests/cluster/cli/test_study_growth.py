@@ -49,7 +49,7 @@ def test_growth_as_people_write_it(written: str) -> None:
 
 @pytest.mark.parametrize("written", ["3%", "3/month", "0%/month", "3,5%/month", "5000%/year", ""])
 def test_what_is_no_growth(written: str) -> None:
-    with pytest.raises(InvalidInput, match=r"--grow: .*write"):
+    with pytest.raises(InvalidInput, match=r"--grow: .*for example"):
         parse_growth(written)
 
 
@@ -89,8 +89,8 @@ def test_what_decides(options: list[str], file: dict, months: int, limit: str, a
 def test_text_and_page(ask, tmp_path: Path) -> None:
     folder = tmp_path / "page"
     told = ask("--grow=3%/month", "--tolerated-hosts=1", f"--report={folder}").out.splitlines()
-    assert told[0] == "months until full, with reserve for the failure of any host"
-    assert told[4] == "a is full first, in 22 months; limited by memory"
+    assert told[0] == "months until full, allowing for the failure of any host"
+    assert told[4] == "a will be full first, in 22 months; limited by memory"
     assert "Months until full" in (folder / "report.html").read_text(encoding="utf-8")
     assert (folder / "full-when.csv").read_text(encoding="utf-8").count("\n") == 5
     assert ask("--question=full-when").code == 2

@@ -229,7 +229,7 @@ def test_clusters_move_to_others(written: list[str], from_clusters: dict, ask) -
         (["--map=a=gold", "--waves=0"], "--waves: 0 is not possible; write 1 to 100"),
         (
             ["--question=headroom"],
-            "--question: not with --into, which is a separate question; leave one of them out",
+            "--question: can't be used with --into, which answers a separate question",
         ),
     ],
 )  # fmt: skip

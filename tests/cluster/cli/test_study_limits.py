@@ -51,16 +51,16 @@ def test_the_answer_has_its_reason(estate: str, fusion: Fusion) -> None:
     limits = "--limit=memory=80%", "--limit=vcpus-per-core=4"
     told = fusion("study", estate, *limits, "--tolerated-hosts=1").out
     assert told.partition("\n\nperiod: 1d\n")[0].splitlines() == [
-        "a: 6 of 8 hosts are enough, with reserve for the failure of any one; limited by memory",
+        "a: 6 of 8 hosts are enough, allowing for the failure of any one host; limited by memory",
         "  with 5, cluster a could not tolerate the loss of a host",
         "",
-        "b: 3 of 4 hosts are enough, with reserve for the failure of any one; limited by memory",
+        "b: 3 of 4 hosts are enough, allowing for the failure of any one host; limited by memory",
         "  with 2, cluster b could not tolerate the loss of a host",
     ]
     told = fusion("study", estate, "--limit=vcpus-per-core=1", "--tolerated-hosts=0").out
     assert told.splitlines()[:2] == [
         "a: 8 of 8 hosts are enough; limited by vCPUs per core",
-        "  with 7, not all VMs of cluster a would fit",
+        "  with 7, not all VMs in cluster a would fit",
     ]
 
 
@@ -85,21 +85,21 @@ def test_room_below_limits(
 def test_several_hosts_may_fail(estate: str, fusion: Fusion) -> None:
     told = fusion("study", estate, "--tolerated-hosts=2").out
     assert told.splitlines()[:2] == [
-        "a: 6 of 8 hosts are enough, with reserve for the failure of any 2; limited by memory",
+        "a: 6 of 8 hosts are enough, allowing for the failure of any 2 hosts; limited by memory",
         "  with 5, cluster a could not tolerate the loss of 2 hosts",
     ]
     found = fusion("study", estate, "--tolerated-hosts=3", "--json").document["fewest_hosts"]
     assert [each["if_tolerated_hosts_fail"] for each in found] == [7, None]
     refused = fusion("study", estate, "--tolerated-hosts=2", "--question=headroom")
     assert refused.code == 2
-    assert "write a number from 0 to 1" in refused.err.replace("\n  ", " ")
+    assert "must be between 0 and 1" in refused.err.replace("\n  ", " ")
 
 
 def test_fewer_hosts_do_not_need_less_storage(estate: str, fusion: Fusion) -> None:
     told = fusion(
         *("study", estate, "--limit=storage=40%", "--question=fewest-hosts", "--tolerated-hosts=0")
     ).out
-    assert "with any number of hosts, thick volumes lack 100 GiB on gold" in told
+    assert "regardless of the number of hosts, thick volumes lack 100 GiB on gold" in told
 
 
 def test_the_page_has_the_limits(estate: str, fusion: Fusion, tmp_path: Path) -> None:
@@ -113,15 +113,15 @@ def test_the_page_has_the_limits(estate: str, fusion: Fusion, tmp_path: Path) ->
 @pytest.mark.parametrize(
     ("options", "why"),
     [
-        (["--limit=memory"], "'' is not a number; write memory=80%"),
+        (["--limit=memory"], "'' is not a number; for example, memory=80%"),
         (["--limit=memory=80,5"], "has a comma; write 80.5"),
-        (["--limit=memory=120"], "not a share of the capacity"),
-        (["--limit=memory=4:1"], "not a share of the capacity"),
-        (["--limit=vcpus-per-core=80%"], "not a number of vCPUs"),
-        (["--limit=watts=4"], "'watts' is unknown; there are memory, processors"),
-        (["--limit=cpu=80", "--limit=processors=70"], "processors is given twice"),
-        (["--tolerated-hosts=5"], "a number from 0 to 4"),
-        (["--limit=memory=80", "--lose=host:any"], "not with --lose"),
+        (["--limit=memory=120"], "not a valid percentage of capacity"),
+        (["--limit=memory=4:1"], "not a valid percentage of capacity"),
+        (["--limit=vcpus-per-core=80%"], "not a valid number of vCPUs"),
+        (["--limit=watts=4"], "unknown limit 'watts'; choose from memory, processors"),
+        (["--limit=cpu=80", "--limit=processors=70"], "processors is specified twice"),
+        (["--tolerated-hosts=5"], "between 0 and 4"),
+        (["--limit=memory=80", "--lose=host:any"], "can't be used with --lose"),
     ],
 )
 def test_mistakes(options: list[str], why: str, estate: str, fusion: Fusion) -> None:
@@ -136,7 +136,7 @@ def test_a_single_host(tmp_path: Path, fusion: Fusion) -> None:
     file.write_text(f"hosts: [{host}]\nvms: [{{name: x, vcpus: 4, mhz: 2000, memory: 8GiB}}]")
     told = fusion("study", str(file), "--tolerated-hosts=1").out
     assert told.startswith(
-        "default: it has only one host, so it cannot tolerate a host failure\n\nperiod: 1d\n"
+        "default: only has one host, so it can't tolerate a host failure\n\nperiod: 1d\n"
     )
     told = fusion("study", str(file), "--tolerated-hosts=1", "--grow=3%/month").out
-    assert "default is full already; " in told
+    assert "default is already full; " in told

@@ -86,5 +86,5 @@ def test_very_large_estates_have_none(
 ) -> None:
     monkeypatch.setattr("cluster.cli.study.overview.MOST_VMS", 3)
     ended = fusion("study", estate, "--for", "1h")
-    assert "no overview, as there are more than 3 VMs" in ended.err
+    assert "overview skipped because there are more than 3 VMs" in ended.err
     assert ended.out.startswith("two: 4 hosts, 4 VMs")

@@ -48,16 +48,16 @@ def test_new_hosts_replace_the_present_ones(kind: str, ask) -> None:
 def test_limits_hold_on_new_hosts(ask) -> None:
     told = ask("--buy", KIND, "--limit=vcpus-per-core=1", "--tolerated-hosts=1").out.splitlines()
     assert told[:2] == [
-        "a: 5 new hosts in place of 8 are enough, with reserve for the failure of any one; "
-        "limited by vCPUs per core",
+        "a: 5 new hosts instead of the current 8 are enough, allowing for the failure of any one "
+        "host; limited by vCPUs per core",
         "  with 4, cluster a could not tolerate the loss of a host",
     ]
 
 
 def test_vms_that_are_too_large_for_new_hosts(ask) -> None:
     told = ask("--buy", "cores: 2, mhz: 2600, memory: 64GiB, dom0: none").out
-    assert "a: its VMs do not fit on any number of such hosts" in told
-    assert "b: 5 new hosts in place of 6 are enough" in told
+    assert "a: its VMs don't fit on hosts of this type, however many you add" in told
+    assert "b: 5 new hosts instead of the current 6 are enough" in told
 
 
 @pytest.mark.parametrize(
@@ -71,8 +71,8 @@ def test_vms_that_are_too_large_for_new_hosts(ask) -> None:
         ([f"--buy={KIND}, count: 3, cluster: c"], "'c' is not a cluster of this file"),
         ([f"--buy={KIND}, cluster: a"], "leave out cluster"),
         ([f"--buy={KIND}, start: false"], "leave out start"),
-        ([f"--buy={KIND}", "--question=headroom"], "only with --question fewest-hosts"),
-        ([f"--buy={KIND}", "--lose=host:any"], "not with --lose"),
+        ([f"--buy={KIND}", "--question=headroom"], "it only works with --question fewest-hosts"),
+        ([f"--buy={KIND}", "--lose=host:any"], "can't be used with --lose"),
     ],
 )
 def test_mistakes(options: list[str], why: str, ask) -> None:

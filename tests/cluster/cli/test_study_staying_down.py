@@ -70,7 +70,7 @@ def test_the_vms_that_return_are_counted_too(fusion, tmp_path):
 def test_a_pass_says_if_it_needs_an_operator(fusion, tmp_path, ha):
     done = fusion("study", written(tmp_path, {"ha": ha}), "--lose", "host:any", "--must-fit")
     assert done.code == 0
-    assert ("once an operator has started" in " ".join(done.out.split())) is not ha
+    assert ("once those without HA are started manually" in " ".join(done.out.split())) is not ha
 
 
 @pytest.mark.parametrize(

@@ -40,7 +40,7 @@ def test_a_vm_shows_its_standby_checkpoints_and_heartbeat(dc, fusion):
     shown = fusion("vm", "show", "pay").out
     assert re.search(r"\nFT +protected by a standby on h3\n", shown)
     assert re.search(r"\nFT checkpoints +every 50ms .*; [1-9]\d* sent\n", shown)
-    assert re.search(r"\nFT heartbeat +\S+ ago; takeover after 500ms without one\n", shown)
+    assert re.search(r"\nFT heartbeat +\S+ ago; takeover after 500ms without a heartbeat\n", shown)
     (pair,) = fusion("ft", "list", "--json").document["pairs"]
     assert 0 <= pair["heartbeat_age_s"] < pair["settings"]["timeout_s"]
     assert fusion("vm", "show", "pay", "--json").document["ft_pair"] == pair
@@ -121,7 +121,7 @@ def test_a_takeover_is_listed_and_is_no_ha_restart(dc, fusion):
     assert listed == {"failovers": [], "takeovers": [takeover.to_dict()]}
     text = fusion("failover", "list").out
     assert re.search(r"pay +h1 +h3 +no-heartbeat +\S+ +\d+ms\n", text)
-    assert "There were no HA restarts.\nh1 is dead" in text
+    assert "There have been no HA restarts.\nh1 is dead" in text
     assert "no failovers" not in text
     assert messages(dc, "vm.taken-over") == [
         "VM pay (i-00000001) failed over from h1 to its standby on h3 because h1 stopped responding"
@@ -138,12 +138,12 @@ def test_takeovers_and_restarts_have_their_own_tables(dc, fusion):
 
 
 def test_an_empty_list_tells_a_dead_host_from_one_that_is_not_responding(dc, fusion):
-    assert fusion("failover", "list").out == "There were no failovers.\n"
+    assert fusion("failover", "list").out == "There have been no failovers.\n"
     dc.hosts["h3"].crash()
     dc.run(3)
     assert "no failovers yet.\nh3 is not responding" in fusion("failover", "list").out
     dc.run(20)
-    assert "There were no failovers.\nh3 is dead" in fusion("failover", "list").out
+    assert "There have been no failovers.\nh3 is dead" in fusion("failover", "list").out
     assert messages(dc, "vm.unprotected")[0].endswith("has no standby: host h3 isn't responding")
 
 

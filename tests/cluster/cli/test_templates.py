@@ -74,7 +74,7 @@ def test_an_update_that_discards_entries_is_confirmed(fusion: Fusion, fake: Fake
 
 def test_templates_are_deployed_and_listed(fusion: Fusion, fake: FakeTemplates) -> None:
     said = fusion("template", "deploy", "desk", "user", "--count", "20", "--linked")
-    assert said.out == "desk: 20 linked clones user made in 2s\n"
+    assert said.out == "desk: 20 linked clones named user-* created in 2s\n"
     heading, desk, _ = fusion("template", "list").out.splitlines()
     assert heading.startswith("TEMPLATE")
     assert desk.split() == ["desk", "master", "1m", "no", "9", "2"]

@@ -223,7 +223,7 @@ def test_a_signal_in_mid_launch_shuts_down(home: Path) -> None:
         command.send_signal(signal.SIGTERM)
         _, err = command.communicate(timeout=PATIENCE_S)
     assert command.returncode == 130
-    assert "all processes have ended" in err
+    assert "all processes stopped" in err
     assert not processes.alive(run.launcher)
     assert run_state.running() == []
 
@@ -294,7 +294,7 @@ def test_the_live_view_on_a_terminal_until_ctrl_c(home: Path) -> None:
     assert "Ctrl-C shuts the datacenter down" in read_until(terminal, "Ctrl-C", shown)
     run = run_state.find("demo")
     os.write(terminal, b"\x03")
-    said = read_until(terminal, "all processes have ended")
+    said = read_until(terminal, "all processes stopped")
     assert "\x1b[?1049l" in said  # the screen was given back first
     ended = os.waitpid(command, 0)[1]
     os.close(terminal)  # not earlier: it would be the end of a command that is about to end
@@ -325,7 +325,7 @@ def watched() -> Iterator[int]:
         os.execv(sys.executable, [*COMMAND, "status", "--watch"])
     try:
         shown = read_until(terminal, "Ctrl-C", read_until(terminal, "cna"))
-        assert "Ctrl-C ends this view" in shown
+        assert "Ctrl-C closes this view" in shown
         yield terminal
         assert os.waitstatus_to_exitcode(os.waitpid(watcher, 0)[1]) == 0
     finally:

@@ -136,7 +136,7 @@ def test_a_terminal_without_unicode_gets_plain_bars() -> None:
 def test_a_silent_vrm_is_said_to_be() -> None:
     picture = a_picture(8)
     picture.updated_at -= 12.0
-    assert "the VRM has not answered for 12 s" in lines_of(picture, 80, 24)[-1]
+    assert "the VRM has not responded for 12 s" in lines_of(picture, 80, 24)[-1]
 
 
 def test_the_steps_of_a_launch_are_shown_as_they_come() -> None:

@@ -50,9 +50,9 @@ def fake(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeClones
 
 
 def test_clones_are_requested_as_one_task(fusion: Fusion, fake: FakeClones) -> None:
-    assert fusion("vm", "clone", "web", "copy").out == "web: clone copy made in 2s\n"
+    assert fusion("vm", "clone", "web", "copy").out == "web: clone copy created in 2s\n"
     said = fusion("vm", "clone", "web", "desk", "--linked", "--count", "100", "--start")
-    assert said.out == "web: 100 linked clones desk made in 2s\n"
+    assert said.out == "web: 100 linked clones named desk-* created in 2s\n"
     plain, many = (request.clones for request in fake.requests)
     assert plain == pb.CloneSettings(name="copy", count=1)
     assert many == pb.CloneSettings(name="desk", count=100, linked=True, start=True)

@@ -114,7 +114,7 @@ def test_the_list_is_a_tree_with_states_and_sizes(fusion: Fusion) -> None:
 
 def test_consistent_has_no_effect_with_memory_or_when_off(fusion: Fusion) -> None:
     create = ("vm", "snapshot", "create", "web")
-    assert "includes the memory" in fusion(*create, "s", "--memory", "--consistent").err
+    assert "includes guest memory" in fusion(*create, "s", "--memory", "--consistent").err
     assert "the VM is off" in fusion(*create, "next", "--consistent").err
     assert fusion(*create, "next").err == ""
 
@@ -132,7 +132,7 @@ def test_on_a_terminal_snapshots_are_not_deleted_without_a_question(
 ) -> None:
     monkeypatch.setattr("sys.stdin", _Terminal(answer))
     said = fusion("vm", "delete", "web-02", "other", *yes)
-    asked = "Delete with all snapshots: web-02 (4 snapshots), other (4 snapshots)?" in said.err
+    asked = "Delete web-02 (4 snapshots), other (4 snapshots), including all snapshots?" in said.err
     assert asked == (not yes)
     assert ("web-02: deleted" in said.out) == deleted
 

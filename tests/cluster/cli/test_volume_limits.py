@@ -33,7 +33,7 @@ def test_an_audit_with_findings_fails(fusion: Fusion, monkeypatch: pytest.Monkey
     result = fusion("volume", "audit")
     assert result.code == 1 and result.out.splitlines()[2:] == [
         "Not compared with cna-02: it does not answer.",
-        "Skipped, because they are being changed: web.",
+        "Skipped because they are being modified: web.",
         "3 volumes compared with 1 array and 1 host: 1 difference.",
     ]
     document = fusion("volume", "audit", "--json").document

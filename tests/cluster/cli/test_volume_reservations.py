@@ -46,7 +46,9 @@ def _served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 def test_keys_type_and_holder_are_shown(fusion: Fusion) -> None:
     first, _, row = fusion("volume", "reservation", "data").out.splitlines()
-    assert first.startswith("data: write-exclusive reservation, held by i-00000001, which has lost")
+    assert first.startswith(
+        "data: write-exclusive reservation, held by i-00000001, which no longer has"
+    )
     assert row.split() == ["b", "0x2a", "no", "no", "yes"]
 
 

@@ -101,7 +101,7 @@ def test_orders_report_their_tasks(fusion: Fusion) -> None:
     created = fusion("volume", "create", "data", "2GiB", "--thick")
     assert created.out == "data 2 thick: created in 2s\n"
     assert fusion("volume", "attach", "data", "web").out == "data: attached to web in 2s\n"
-    assert fusion("volume", "resize", "data", "3GiB").out == "data: enlarged to 3GiB in 2s\n"
+    assert fusion("volume", "resize", "data", "3GiB").out == "data: expanded to 3GiB in 2s\n"
     limited = fusion("volume", "limit", "data", "--read-iops", "20", "--write-rate", "1KiB/s")
     assert limited.out == "20 1024: I/O limits changed in 2s\n"
     refused = fusion("volume", "detach", "data")
@@ -130,7 +130,10 @@ def test_snapshots_are_taken_and_listed(fusion: Fusion) -> None:
     ]
     (only,) = fusion("volume", "snapshot", "list", "--json").document["snapshots"]
     assert (only["volume"], only["name"], only["stored_bytes"]) == ("vol-00000007", "s1", None)
-    assert "Volume data has no snapshots" in fusion("volume", "snapshot", "list", "data").out
+    assert (
+        "Volume data has no volume-level snapshots"
+        in fusion("volume", "snapshot", "list", "data").out
+    )
 
 
 def test_a_size_without_a_meaning_is_refused(fusion: Fusion) -> None:
