@@ -53,7 +53,7 @@ def test_nothing_is_shown_without_a_token(page: Page, live: LiveDatacenter) -> N
     address = f"http://127.0.0.1:{live.server.port}/"
     for wrong in (address, f"{address}?token=wrong"):
         page.driver.get(wrong)
-        page.shows("This datacenter is not open here")
+        page.shows("Log in to this datacenter")
         assert page.driver.execute_async_script(READ, f"{address}stream") == 401
     assert "halle" not in page.driver.page_source
 
@@ -61,7 +61,7 @@ def test_nothing_is_shown_without_a_token(page: Page, live: LiveDatacenter) -> N
 def test_another_name_of_this_machine_is_refused(page: Page, live: LiveDatacenter) -> None:
     page.expected += ["403", "Cross-Origin-Opener-Policy"]
     page.driver.get(live.url.replace("127.0.0.1", ELSEWHERE))
-    page.shows(f"this server does not answer as {ELSEWHERE}")
+    page.shows(f"not {ELSEWHERE}; add a name")
 
 
 @pytest.mark.parametrize("mode", ["cors", "no-cors"])

@@ -136,13 +136,13 @@ def test_proposed_moves_are_made(page: Page, live: LiveDatacenter) -> None:
     """One host has more load than it can carry, and its cluster asks before it moves VMs."""
     operator = Operator(page, live)
     page.show("balance")
-    page.click("Plan now")
+    page.click("Run DRS now")
     operator.passes(4)
-    page.shows("wait for your approval", "main")
+    page.shows("are waiting for your approval", "main")
     page.click("Apply all")
-    page.shows("proposals for production", ".orders")
+    page.shows("recommendations for production", ".orders")
     operator.passes(30)
-    page.shows("No host is overloaded any longer.", "main")
+    page.shows("No hosts are overloaded any more.", "main")
 
 
 @pytest.mark.parametrize("status", ["succeeded", "failed", "cancelled"])
@@ -150,7 +150,7 @@ def test_a_cluster_is_patched(page: Page, live: LiveDatacenter, status: str) -> 
     operator = Operator(page, live)
     operator.opens("host:cna-05")
     page.click("Patch the cluster…", ".menu button b")
-    page.shows("Patching 6 hosts of production takes about", ".menu")
+    page.shows("Patching 6 hosts in production will take about", ".menu")
     page.click("Start patching")
     operator.passes(10)
     page.shows("running", ".roll h3")
@@ -162,7 +162,7 @@ def test_a_cluster_is_patched(page: Page, live: LiveDatacenter, status: str) -> 
     page.shows(status, ".roll h3")
     page.lacks("Cancel", ".roll")
     page.show("alarms")
-    (page.shows if status == "failed" else page.lacks)("did not end as planned", "main")
+    (page.shows if status == "failed" else page.lacks)("did not finish as planned", "main")
 
 
 def test_the_forecast_of_a_migration_has_the_used_memory(operator: Operator) -> None:
@@ -182,7 +182,10 @@ def test_a_vm_on_local_disks_migrates_and_is_resized(page: Page) -> None:
         operator = Operator(page, live)
         page.expected.append("orders")  # the browser logs the refusal
         assert operator.does("vm:db", "Migrate…", "Migrate").endswith("Done")
-        for outcome in ("or choose “At the next restart”", "new memory at its next restart"):
+        for outcome in (
+            "or choose “At the next restart”",
+            "new memory will take effect at the next restart",
+        ):
             operator.opens("vm:db")
             page.click("Resize…", ".menu button b")
             page.shows("It has 2 vCPUs and 2.0 GiB.", ".menu")

@@ -56,7 +56,7 @@ def test_alarm_counts_agree_with_the_list(page: Page, live: LiveDatacenter) -> N
     page.click("Acknowledge")
     page.shows("Done", ".orders")
     live.wait(1)
-    page.shows("2 active alarms, 1 not acknowledged.", ".say")
+    page.shows("2 active alarms, 1 unacknowledged.", ".say")
     assert texts(page, "nav em") == ["1"]
     page.click("Clear")
     page.shows("Clear: cna-03 is dead Done", ".orders")
@@ -100,7 +100,7 @@ def test_every_view_has_the_tasks_of_its_second(page: Page, run_url: str, width:
 def test_a_vm_is_created_after_a_refusal(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "inventory")
     page.click("New VM")
-    page.shows("Memory in GiB", ".menu")
+    page.shows("Memory (GiB)", ".menu")
     page.expected.append("/orders")
     choose(page, "[name=port_group]", "data")
     page.press("db-01", Keys.ENTER)
@@ -116,9 +116,9 @@ def test_a_vm_is_created_after_a_refusal(page: Page, live: LiveDatacenter) -> No
 
 def test_a_failed_task_has_its_reason(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "map?menu=vm:db-01&form=vm.migrate")
-    page.shows("migrates to", ".menu")
+    page.shows("will migrate to", ".menu")
     choose(page, ".menu select", "cna-06")
-    page.shows("migrates to cna-06", ".menu")
+    page.shows("will migrate to cna-06", ".menu")
     page.click("Migrate")
     page.shows("Migrate db-01", ".orders")
     live.crash("cna-06")

@@ -49,7 +49,7 @@ def share(live: LiveDatacenter) -> None:
 def test_storage_follows_datastores_and_shared_volumes(page: Page) -> None:
     with launched(load("growth"), for_s=75) as live:
         page.open(live.url, "storage")
-        page.shows("It can grow by the free device lun-2")
+        page.shows("with the free device lun-2")
         order(
             live,
             DatastoresStub,
@@ -64,10 +64,14 @@ def test_storage_follows_datastores_and_shared_volumes(page: Page) -> None:
         log = live.world.vrm_facts.part(DatastoreLog)
         live.simulate(lambda: log.close("silver", "it is being emptied"))
         live.wait(12)
-        for text in ("Grew from 512", "tin", "admits no new volumes, as it is being emptied"):
+        for text in (
+            "Expanded from 512",
+            "tin",
+            "closed to new volumes because it is being emptied",
+        ):
             page.shows(text, ".array")
-        page.shows("db-2 holds it", "aside")
-        page.shows("at most 500 writes/s, for each VM", "aside")
+        page.shows("reserved by db-2", "aside")
+        page.shows("at most 500 writes/s per VM", "aside")
         order(live, DatastoresStub, "DeleteDatastore", DatastoreOrder(datastore="tin"))
         live.wait(6)
         page.until("the datastore to go", "document.querySelectorAll('.store').length === 2")

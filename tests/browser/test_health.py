@@ -19,7 +19,7 @@ from tests.support.experiments.one_fault import datacenter_for, recorded_under
 
 pytestmark = needs_chromium
 
-CALM = ("All is well", "No outage so far", "No effect", "healthy", "VMs keep running")
+CALM = ("All is well", "No outages so far", "no measurable effect", "healthy", "VMs keep running")
 RELEASED = Path(__file__).parents[1] / "released" / "data" / "record-cb8f5f56"
 
 
@@ -135,12 +135,12 @@ def test_nothing_looks_healthy_without_evidence(page: Page, tmp_path: Path) -> N
         dc.run("50s")
         dc.write_run(tmp_path / "run")
     opened(page, tmp_path / "run", f"map?at={hung_s:.0f}&vm=vm-2", tmp_path)
-    page.shows("VMs 3/4 1 with no answer", "header")
-    page.shows("runs, but gives no answer", "aside .headline:first-child + section")
+    page.shows("VMs 3/4 1 unreachable", "header")
+    page.shows("running, but unreachable", "aside .headline:first-child + section")
     page.shows("needs vm-2;", "aside")
     page.show(f"map?at={blind_s:.0f}")
     page.shows("Hosts ?/3 VMs ?/4", "header")
-    page.shows("2 services answer all users again", "aside")
+    page.shows("2 services are back up", "aside")
     page.show("alarms")
     page.shows("Hosts 2/3 1 dead VMs 4/4 Services 2/2", "header")
     assert re.search(r"HA restart [^:]+ Completed \S+ \d\.\d s to 2\d s", page.text(".tasks"))

@@ -95,7 +95,7 @@ def test_hosts_keep_their_names_and_places(page: Page, url: str, width: int, hei
         show_map(page, at_s)
         assert page.run(PLACES) == before, at_s
         assert sorted(text for text in drawn_texts(page) if "esx" in text) == HOSTS, at_s
-    page.shows("The VRM does not answer")
+    page.shows("The VRM is not responding")
 
 
 def test_a_fault_does_not_shorten_the_name_of_a_cluster(page: Page, url: str) -> None:
@@ -109,7 +109,7 @@ def test_hosts_keep_their_places_in_a_running_datacenter(page: Page, estate: Dat
         page.shows("136/146", "header")
         before = page.run(PLACES)
         live.fail(FaultKind.HOST_CRASH, WITH_HA, lasts_s=600.0)
-        for news in ("esx-07 without power", "14 VMs run again"):
+        for news in ("esx-07 without power", "14 VMs are running again"):
             live.wait(20)
             page.shows_time(live.clock)
             page.shows(news)
@@ -181,7 +181,7 @@ def test_an_older_record_loses_the_domain_too(page: Page, folder: Path, tmp_path
     with recorded.served(older) as address:
         page.open(address, "inventory?at=25&filter=web-01")
         assert page.text("td.of-host") == "esx-01"
-        page.shows("without the HA settings of clusters", "main")
+        page.shows("without cluster HA settings", "main")
         page.leave()
 
 

@@ -53,6 +53,6 @@ def test_a_user_logs_in_and_out(page: Page, url: str) -> None:
     assert re.fullmatch(rf"{url}s/\w+/#storage", page.driver.current_url.partition("?")[0])
     page.open(url)  # the plain address leads back to the page
     page.driver.execute_script("document.querySelector('[aria-label^=User]').click()")
-    page.shows("You are eva")
+    page.shows("Logged in as eva")
     page.driver.execute_script("document.getElementById('out').click()")
-    page.shows("This datacenter is not open here")
+    page.shows("Log in to this datacenter")

@@ -46,7 +46,7 @@ def test_a_host_that_missed_a_change_is_out_of_sync(page: Page, live: LiveDatace
 
     page.shows(f"{stale.host} is out of sync", ".out-of-sync")
     page.show(f"network?from=client&to={stale.vm}&port=80")
-    page.shows(f"A client reaches {stale.vm}")
+    page.shows(f"A client can reach {stale.vm}")
     page.shows(f"the older configuration of {stale.host}")
     page.show(f"network?from=client&to={other.vm}&port=80")
     page.shows(f"Dropped at {other.vm}: its port group is closed.")

@@ -24,13 +24,13 @@ def choose(page: Page, label: str) -> None:
 
 def test_a_vm_moves_to_the_chosen_host(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "map?menu=vm:web-02&form=vm.migrate")
-    page.shows("migrates to", ".menu")
+    page.shows("will migrate to", ".menu")
     page.run(
         """const list = document.querySelector(".menu select");
         list.value = "cna-06";
         list.dispatchEvent(new Event("change"));"""
     )
-    page.shows("web-02 migrates to cna-06", ".menu")
+    page.shows("web-02 will migrate to cna-06", ".menu")
     page.click("Migrate")
     live.wait(10)
     page.shows("Migrate web-02 to cna-06 Done", ".orders")
@@ -49,7 +49,7 @@ def test_a_vm_is_deleted_after_a_question(page: Page, live: LiveDatacenter) -> N
     page.expected.append("/orders")
     page.show("map")
     page.show("map?menu=vm:web-03")  # as somebody else sees it, who has it open
-    page.shows("There is no VM", ".menu")
+    page.shows("VM web-03 not found", ".menu")
 
 
 def test_a_refusal_has_its_reason(page: Page, live: LiveDatacenter) -> None:
@@ -58,7 +58,7 @@ def test_a_refusal_has_its_reason(page: Page, live: LiveDatacenter) -> None:
     page.expected.append("/orders")
     live.simulate(live.world.vrm_process.kill)  # no picture is taken, so the page does not know
     page.click("Power off")
-    page.shows("does not answer", ".orders")
+    page.shows("is not responding", ".orders")
     live.simulate(lambda: live.world.run(live.world.start_vrm()))
     live.wait(15)
     page.click("Try again")
@@ -73,9 +73,9 @@ def test_a_failure_is_started_at_its_host_and_ended_everywhere(
     page.click("Host faults…")
     page.shows("cna-03 loses its power. This affects", ".menu")
     page.click("until healed")
-    page.click("Inject the fault")
+    page.click("Inject fault")
     live.wait(8)
-    page.shows("cna-03 without power until it is healed", ".active")
+    page.shows("cna-03 without power until healed", ".active")
     page.shows("Hosts 5/6", "header")
     for view in ("failures", "network", "alarms"):
         page.show(view)
@@ -96,7 +96,7 @@ def test_every_failure_of_a_link_has_its_parameters(page: Page, live: LiveDatace
     )
     page.expected.append("/orders")
     page.shows("Latency: 'long'", ".menu")
-    page.lacks("Inject the fault", ".menu")
+    page.lacks("Inject fault", ".menu")
     page.press(Keys.ESCAPE)
     page.until("the menu is closed", '!document.querySelector(".menu")')
 
@@ -110,6 +110,6 @@ def test_failures_can_be_started_and_ended_without_the_manager(
     page.shows("the VRM crashed", ".active")
     page.lacks("Host actions…", "aside")
     page.click("Host faults…")
-    page.click("Inject the fault")
+    page.click("Inject fault")
     live.wait(2)
     page.shows("cna-02 without power", ".active")

@@ -43,12 +43,12 @@ def shop(page: Page, tmp_path: Path) -> Iterator[LiveDatacenter]:
 def test_a_service_that_is_down_is_named_with_its_cause(page: Page, shop: LiveDatacenter) -> None:
     page.open(shop.url)
     page.shows("Services 50/50", "header")
-    page.shows("All 50 services answer", "aside")
+    page.shows("All 50 services are up", "aside")
     shop.fail(FaultKind.HOST_CRASH, "cna-03", lasts_s=60.0)
     shop.wait(4)
     page.shows("Services 49/50", "header")
     page.shows("1 of 50 services is down", "aside")
-    page.shows("needs all web-*; no answer from web-", "aside")
+    page.shows("needs all web-*; no response from web-", "aside")
     page.shows("on cna-03", "aside")
     page.lacks("shop-01", "aside")
     page.click("Show all 50")
@@ -57,7 +57,7 @@ def test_a_service_that_is_down_is_named_with_its_cause(page: Page, shop: LiveDa
     page.settle()
     assert page.value("document.documentElement.scrollWidth") <= 390
     shop.wait(20)
-    page.shows("All 50 services answer", "aside")
+    page.shows("All 50 services are up", "aside")
     page.show("alarms")
     page.shows("pair is down after")  # among those that have ended
 

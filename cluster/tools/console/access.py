@@ -47,7 +47,9 @@ class Visitor:
     def need(self, right: Right) -> None:
         """Raise ``Forbidden`` if the user lacks ``right``."""
         if right not in self.rights:
-            raise Forbidden(f"{self.user} lacks the right {right}, which an administrator can give")
+            raise Forbidden(
+                f"{self.user} doesn't have the {right} permission; ask an administrator for it"
+            )
 
 
 #: Has the token, as only the user who launched the datacenter can read it.
@@ -88,17 +90,19 @@ class Access:
         host = request.headers.get("host", "")
         if not self._leads_here(host, request):
             return (
-                f"this server does not answer as {host or 'a host without a name'}, but as "
-                f"{', '.join(sorted(self._names))}; 'fusion up --console-address NAME' adds a name"
+                f"this server only accepts the names {', '.join(sorted(self._names))}, not "
+                f"{host or 'an empty one'}; add a name with 'fusion up --console-address NAME'"
             )
         changes = request.scope["method"] not in ("GET", "HEAD")
         origin = request.headers.get("origin")
         if (origin is not None or changes) and origin != f"{self._scheme}://{host}":
-            return "only the page itself can use this address; open it and try again there"
+            return (
+                "only the console page can use this address; open the console and try again there"
+            )
         # Requests of other pages for scripts and images have no origin.
         foreign = request.headers.get("sec-fetch-site") in ("cross-site", "same-site")
         if foreign and request.headers.get("sec-fetch-mode") != "navigate":
-            return "other pages cannot use this address; open it in a tab of its own"
+            return "other pages cannot use this address; open it in its own tab"
         return ""
 
     def _leads_here(self, host: str, request: HTTPConnection) -> bool:

@@ -98,7 +98,7 @@ def _live_routes(guard: Guard, access: Access, live: LiveState) -> list[Route]:
     async def chunk(request: Request) -> Response:
         data = live.history.chunk(request.path_params["number"])
         if data is None:
-            return problem(404, "these minutes are no longer kept")
+            return problem(404, "this part of the history is no longer available")
         return Response(data, media_type="application/octet-stream")
 
     return [
@@ -110,6 +110,6 @@ def _live_routes(guard: Guard, access: Access, live: LiveState) -> list[Route]:
 def _file(name: str) -> Response:
     found = (PAGE / name).resolve()
     if not found.is_relative_to(PAGE) or found.suffix not in TYPES or not found.is_file():
-        return problem(404, "there is no such page; open /")
+        return problem(404, "page not found; open /")
     # All files are small. A response that reads them in parts takes ten times as long.
     return Response(found.read_bytes(), media_type=TYPES[found.suffix])

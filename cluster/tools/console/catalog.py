@@ -18,7 +18,7 @@ from fusion.errors import InvalidInput
 #: Most runs that a page offers, and those that stay in memory.
 MOST, KEPT = 500, 4
 
-_ADVICE = "'fusion sim FILE --for 10m --out DIR' makes a folder with one"
+_ADVICE = "record one with 'fusion sim FILE --for 10m --out DIR'"
 
 
 class Recording(Protocol):
@@ -58,8 +58,8 @@ def _as_recorded(folder: Path) -> Recording:
         return TableRun(folder)
     if (folder / FRAMES).exists():
         raise InvalidInput(
-            f"{folder}: this run is still going, or was cut off; its page opens when the run has "
-            "ended"
+            f"{folder}: this run is still in progress, or was interrupted; you can open it once "
+            "it has finished"
         )
     raise InvalidInput(f"{folder}: not a recorded run; {_ADVICE}")
 
@@ -98,7 +98,7 @@ class RunCatalog:
 
     def list(self) -> list[dict[str, Any]]:
         """Return what the page's list of runs shows."""
-        older = {"what": "recorded without pictures"}
+        older = {"what": "recorded without state history"}
         return [
             {"key": key, **(summary_of(folder) or older)} for key, folder in self._folders.items()
         ]
@@ -119,7 +119,8 @@ class RunCatalog:
 def _checked(folder: Path) -> Path:
     if folder.is_file():
         raise InvalidInput(
-            f"{folder} is a file; name the folder of a recorded run, or open a page in a browser"
+            f"{folder} is a file; specify a recorded run's folder, or open a saved page in a "
+            "browser"
         )
     if not folder.is_dir():
         raise InvalidInput(f"{folder}: no such folder; {_ADVICE}")

@@ -70,7 +70,7 @@ class RequestDispatcher:
             visitor.need(right)
             return await question(document)
         if not isinstance(do, str) or do not in ORDERS:
-            raise InvalidInput(f"do: write one of {', '.join([*ORDERS, *self._questions])}")
+            raise InvalidInput(f"do: must be one of {', '.join([*ORDERS, *self._questions])}")
         answer = await ORDERS[do].carry_out(self._connection, document, visitor)
         log.info("order", do=do, by=visitor.user, **document)
         return answer

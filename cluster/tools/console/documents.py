@@ -29,15 +29,15 @@ class Key:
 def read_document(body: bytes) -> dict[str, Any]:
     """Return the JSON object in ``body``. Raises ``InvalidInput``."""
     if len(body) > LONGEST_BYTES:
-        raise InvalidInput(f"the document is too long; {LONGEST_BYTES} bytes are allowed")
+        raise InvalidInput(f"the document is too long; the limit is {LONGEST_BYTES} bytes")
     try:
         found = json.loads(body)
     except (ValueError, RecursionError):
         raise InvalidInput(
-            'not JSON; write for example {"do": "vm.start", "vm": "web-01"}'
+            'not valid JSON; expected something like {"do": "vm.start", "vm": "web-01"}'
         ) from None
     if not isinstance(found, dict):
-        raise InvalidInput('write an object, for example {"do": "vm.start", "vm": "web-01"}')
+        raise InvalidInput('expected an object, for example {"do": "vm.start", "vm": "web-01"}')
     return found
 
 
@@ -55,8 +55,8 @@ def values_of(document: Mapping[str, object], keys: Mapping[str, Key]) -> dict[s
     given = {name: value for name, value in document.items() if value is not None}
     for name in given:
         if name not in keys:
-            known = ", ".join(keys) or "no others"
-            raise InvalidInput(f"{name[:LONGEST_TEXT]}: unknown here; there are {known}")
+            known = ", ".join(keys) or "none"
+            raise InvalidInput(f"{name[:LONGEST_TEXT]}: unknown key; valid keys: {known}")
     for name, key in keys.items():
         if key.required and name not in given:
             raise InvalidInput(f"{name}: missing")
@@ -71,15 +71,15 @@ def values_of(document: Mapping[str, object], keys: Mapping[str, Key]) -> dict[s
 
 def text(value: object) -> str:
     if not isinstance(value, str) or not value.strip() or len(value) > LONGEST_TEXT:
-        raise InvalidInput(f"write a text of 1 to {LONGEST_TEXT} characters")
+        raise InvalidInput(f"must be a string of 1 to {LONGEST_TEXT} characters")
     if not value.isprintable():
-        raise InvalidInput("leave out line breaks and control characters")
+        raise InvalidInput("must not contain line breaks or control characters")
     return value
 
 
 def switch(value: object) -> bool:
     if not isinstance(value, bool):
-        raise InvalidInput("write true or false")
+        raise InvalidInput("must be true or false")
     return value
 
 
@@ -88,7 +88,7 @@ def one_of(choices: Mapping[str, Any]) -> Parse:
 
     def parse(value: object) -> Any:
         if not isinstance(value, str) or value not in choices:
-            raise InvalidInput(f"write one of {', '.join(choices)}")
+            raise InvalidInput(f"must be one of {', '.join(choices)}")
         return choices[value]
 
     return parse
@@ -99,7 +99,7 @@ def whole(least: int, most: int) -> Parse:
 
     def parse(value: object) -> int:
         if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
-            raise InvalidInput(f"write a whole number from {least} to {most}")
+            raise InvalidInput(f"must be a whole number from {least} to {most}")
         return value
 
     return parse
@@ -110,7 +110,7 @@ def several(parse: Parse) -> Parse:
 
     def parse_all(value: object) -> list[Any]:
         if not isinstance(value, list) or not value:
-            raise InvalidInput("write a list with at least one element")
+            raise InvalidInput("must be a list with at least one item")
         return [parse(each) for each in value]
 
     return parse_all

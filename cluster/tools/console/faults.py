@@ -100,10 +100,10 @@ class FaultRequests:
             # A large datacenter takes seconds, in which other pages still need their samples.
             reasons = await asyncio.to_thread(staying_down, now, fault, hosts)
         except FusionError as failure:
-            return f"It is not known which VMs would stay down: {failure}."
+            return f"Can't tell which VMs would stay down: {failure}."
         if not reasons:
             return "No VM would stay down."
-        return f"While it lasts, {format_staying_down(reasons)}."
+        return f"While the fault is active, {format_staying_down(reasons)}."
 
     async def start(self, document: Json) -> Json:
         """Start a fault, and let it end after its time. A repeated request starts nothing."""
@@ -169,7 +169,7 @@ def _wanted(document: Json) -> Fault:
     values = values_of(document, keys)
     targets = values.pop("targets", None) or [kind.spec.only_target or ""]
     if targets == [""]:
-        raise InvalidInput(f"targets: missing; name a {_words(kind.spec.targets[0])}")
+        raise InvalidInput(f"targets: missing; specify a {_words(kind.spec.targets[0])}")
     lasts_s = values.pop("lasts", 0.0)
     if "peers" in values:
         values["peers"] = tuple(map(escape, values["peers"]))
@@ -206,7 +206,7 @@ def _kind_of(value: object) -> FaultKind:
     try:
         return FaultKind(str(value))
     except ValueError:
-        raise InvalidInput(f"kind: write one of {', '.join(FaultKind)}") from None
+        raise InvalidInput(f"kind: must be one of {', '.join(FaultKind)}") from None
 
 
 def _as_written(value: object) -> object:

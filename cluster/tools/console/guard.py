@@ -54,7 +54,7 @@ class Guard:
                 response = _refused(error)
             except Exception:
                 log.exception("request failed", method=request.method, path=request.url.path)
-                response = problem(500, "the console failed; its log has the reason")
+                response = problem(500, "internal error in the console; see its log")
             response.headers.update(HEADERS)
             return response
 

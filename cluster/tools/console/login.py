@@ -28,7 +28,9 @@ def login_routes(
         if not isinstance(given, dict):
             raise InvalidInput("send an object with 'user' and 'password'")
         if users is None:
-            raise NotFound("recorded runs have no users; open the address of 'fusion console'")
+            raise NotFound(
+                "recorded runs have no user accounts; open the address that 'fusion console' prints"
+            )
         name, password = str(given.get("user", "")), str(given.get("password", ""))
         secret = await users.log_in(name, password, request.client.host if request.client else "")
         answer = JSONResponse({"user": name, "page": place_of(secret)})

@@ -83,7 +83,7 @@ async def look_at_vm(connection: Connection, name: str) -> Json:
     """Return a VM as it is, with its snapshots and the orders that it would accept."""
     found = await connection.vms([name])
     if not found:
-        raise NotFound(f"there is no VM {name}; it may have been deleted")
+        raise NotFound(f"VM {name} not found; it may have been deleted")
     (vm,) = found
     state = VmState(vm_state(vm))
     pairs = await list_pairs(connection, vm.id)
@@ -120,7 +120,7 @@ async def look_at_host(connection: Connection, name: str) -> Json:
     """Return a host as it is, with the orders that it would accept."""
     found = await connection.hosts([name])
     if not found:
-        raise NotFound(f"there is no host {name}")
+        raise NotFound(f"host {name} not found")
     (host,) = found
     state = HostState(host_state(host))
     return {

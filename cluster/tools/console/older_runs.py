@@ -41,9 +41,9 @@ NEEDED = {
 
 #: What the tables lack, by view.
 LACKS = {
-    "failures": "the phases of failovers",
-    "moves": "the course of migrations",
-    "balance": "the reasons of moves",
+    "failures": "failover phases",
+    "moves": "migration progress",
+    "balance": "DRS decisions",
     "network": "the network",
     "storage": "datastores and volumes",
 }
@@ -138,7 +138,7 @@ class TableRun:
         return {
             "about": {
                 "datacenter": configuration.get("name") or self._folder.name,
-                "source": "not finished" if self._growing else "recorded without pictures",
+                "source": "not finished" if self._growing else "recorded without state history",
                 "starts": 0,
                 "interval": configuration.get("heartbeat_interval_s", 1.0),
                 "speed": 1.0,
@@ -203,8 +203,8 @@ class TableRun:
             return float(text.replace(",", "."))
         except ValueError:
             raise InvalidInput(
-                f"{self._folder / table}.csv: {column} is {text!r} in a row, and must be a number; "
-                "a spreadsheet may have changed it"
+                f"{self._folder / table}.csv: {column} must be a number, but one row has "
+                f"{text!r}; a spreadsheet may have changed it"
             ) from None
 
 
@@ -270,7 +270,7 @@ def _rows(path: Path, needed: tuple[str, ...], *, growing: bool) -> Iterator[Row
             for name in needed:
                 if name not in columns:
                     raise InvalidInput(
-                        f"{path}: its first line has no column {name!r}; record the run again"
+                        f"{path}: column {name!r} is missing from the header; record the run again"
                     )
             marked = _marks_formulas(path.parent)
             for written in rows:

@@ -145,7 +145,7 @@ async def _resize(page: Connection, vm: str, **size: Any) -> Json:
     task = await vm_settings.change_vm(page, vm, change)
     waiting = size_at_restart(await vms.find_vm(page, vm))
     names = [name for key, name in (("vcpus", "vCPUs"), ("memory", "memory")) if key in waiting]
-    detail = f"It gets the new {' and '.join(names)} at its next restart" if names else ""
+    detail = f"The new {' and '.join(names)} will take effect at the next restart" if names else ""
     return _task(task) | {"detail": detail}
 
 

@@ -76,11 +76,11 @@ class PageConnection(Connection):
                     error = error_of(failure, "the VRM")
                     raise type(error)(_COMMAND.sub("", str(error))) from failure
                 if not self._repeatable:
-                    remedy = "check whether the request was carried out before you try again"
-                    raise Away(f"{self._title} gave no answer; {remedy}") from failure
+                    remedy = "check whether the request took effect before you try again"
+                    raise Away(f"{self._title} didn't respond; {remedy}") from failure
                 if self.clock.now() + PAUSE_S >= until_s:
                     raise self.unreachable() from failure
             await self.clock.sleep(PAUSE_S)
 
     def unreachable(self) -> FusionError:
-        return Away(f"{self._title} does not answer; it is safe to try again")
+        return Away(f"{self._title} is not responding; it is safe to try again")

@@ -48,7 +48,7 @@ class PartyRequests:
         pair = self._connection, self._pairs[name], title
         if (await pair_status(*pair))["active"] != active:
             raise Refused(f"{active} is not the active node of {title}")
-        return {"detail": f"{(await switch_pair(*pair))['active']} is active"}
+        return {"detail": f"{(await switch_pair(*pair))['active']} is now active"}
 
     async def fail_over(self, document: Json) -> Json:
         """Let ``site`` serve a group."""
@@ -61,7 +61,7 @@ class PartyRequests:
                 others = [name for name in self._sites.names() if name != order.site]
                 await self._sites.continue_clients(order.site, lost="".join(others))
             await _succeeded(site, task.id)
-        return {"detail": f"{order.site} serves {order.group}"}
+        return {"detail": f"{order.site} is now serving {order.group}"}
 
     async def test(self, document: Json) -> Json:
         """Start the copies of a group at ``site`` in a network of their own, and remove them."""
@@ -77,13 +77,13 @@ class PartyRequests:
         values = values_of(document, _GROUP)
         async with self._at(values["site"], request) as site:
             await discard_changes(site, values["group"])
-        return {"detail": f"{values['site']} takes copies again"}
+        return {"detail": f"Replication to {values['site']} has resumed"}
 
     @asynccontextmanager
     async def _at(self, site: str, request: str) -> AsyncIterator[Connection]:
         """Yield a connection to the VRM of this site, or of the other one."""
-        unknown = Refused(f"{site} is not the other site, or does not run on this machine")
-        title, here = f"the VRM of {site}", site == self._connection.name
+        unknown = Refused(f"{site} is not the other site, or isn't running on this machine")
+        title, here = f"the VRM at {site}", site == self._connection.name
         if not here and site not in self._sites.names():
             raise unknown
         try:
@@ -94,7 +94,7 @@ class PartyRequests:
         except NothingRuns:
             raise unknown from None
         except Unreachable:
-            raise Away(f"{title} does not answer; try again") from None
+            raise Away(f"{title} is not responding; try again") from None
 
 
 async def _succeeded(site: Connection, task_id: str) -> None:

@@ -57,5 +57,5 @@ def _values(document: Json, keys: Mapping[str, Key]) -> Json:
 
 def _number(value: object) -> float:
     if isinstance(value, bool) or not isinstance(value, int | float):
-        raise InvalidInput("write a number, such as 10")
+        raise InvalidInput("must be a number, such as 10")
     return float(value)

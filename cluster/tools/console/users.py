@@ -46,7 +46,7 @@ class Attempts:
         left_s = last_s + pause_s - now_s if number >= FREE_ATTEMPTS else 0.0
         if left_s > 0.0:
             self._failed_attempts[client] = number, last_s
-            raise WrongLogin(f"too many wrong passwords; try again in {left_s + 0.5:.0f} s", left_s)
+            raise WrongLogin(f"too many failed logins; try again in {left_s + 0.5:.0f} s", left_s)
         if len(self._failed_attempts) >= MOST_CLIENTS:
             del self._failed_attempts[next(iter(self._failed_attempts))]
         self._failed_attempts[client] = number + 1, now_s
@@ -78,7 +78,7 @@ class LoggedIn:
         self._attempts.begin(client)
         if name != self._accounts.first.name and not await self._read():
             self._attempts.succeeded(client)
-            raise FusionError("the VRM does not answer; log in when it does")
+            raise FusionError("the VRM is not responding; log in once it is back")
         # Slow on purpose, so not in the thread that sends samples.
         if not await asyncio.to_thread(self._accounts.accepts, name, password):
             raise WrongLogin("wrong user name or password")

@@ -31,7 +31,7 @@ const Head = (title, more, close) =>
 /** @param {Page} page @param {Thing} thing @param {() => void} close */
 export function ActionList(page, thing, close) {
   const { found, refusal } = look(page, thing), { go } = page;
-  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading its state …")];
+  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading …")];
   const offers = Object.keys(ACTIONS).filter((name) => found.offers.includes(name) && may(name)),
     first = found.snapshots?.length > 0;
   const act = (/** @type {string} */ name) => () => {
@@ -46,7 +46,7 @@ export function ActionList(page, thing, close) {
           h("b", `${ACTIONS[name].name}${ACTIONS[name].form ? "…" : ""}`), ACTIONS[name].more && h("small", ACTIONS[name].more))
       )),
     !offers.length
-    && h("p", found.offers.length ? "You have read-only access." : "No action is possible until this operation has finished."),
+    && h("p", found.offers.length ? "You have read-only access." : "No actions are available until the current operation finishes."),
     first && Snapshots(page, found, close)];
 }
 
@@ -81,7 +81,7 @@ export function ActionForm(page, thing, close) {
   const { state, go } = page, [name, ...rest] = (state.form ?? "").split(" "), of = `${state.menu} ${state.form}`;
   const { found, refusal } = look(page, thing), action = ACTIONS[name];
   if (draft.of !== of) draft = { of };
-  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading its state …")];
+  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading …")];
   const title = name === "snapshot.restore" ? "Restore a snapshot" : action?.name ?? name;
   const send = (/** @type {object} */ more, /** @type {string} */ said = `${title}: ${found.name}`) => () => {
     order({ do: name, [thing.role]: found.id ?? thing.name, ...more }, said);
@@ -109,7 +109,7 @@ const Question = ({ head, back, send },
 
 /** @param {Form} form @param {string} name */
 const Restore = ({ head, back, send, found },
-  name) => [head, h("p", `${found.name} will be as it was in “${name}”. What it has done since then is lost.`),
+  name) => [head, h("p", `${found.name} will revert to snapshot “${name}”. Any changes since then will be lost.`),
   h("div.acts", back, h("button.button.harm", { onclick: send({ name }, `Restore ${found.name} to ${name}`) }, "Restore"))];
 
 /** A checkbox for a key of the draft. @param {Form["set"]} set @param {string} key @param {string} text */
@@ -138,7 +138,7 @@ function Hosts({ page: { run, frame }, found, set }, label) {
   );
   return h("label.field", label,
     select(draft.host ?? "", (host) => set({ host: host || undefined }), {},
-      h("option", { value: "" }, "The best host (automatic)"),
+      h("option", { value: "" }, "Best host (automatic)"),
       hosts.map(([name, load]) => h("option", { key: name, value: name }, `${name}, ${load}\u00a0% busy`))));
 }
 
@@ -152,21 +152,21 @@ function Move(form) {
   const { head, back, send, set, found, page } = form, options = { host: draft.host, with_disks: draft.with_disks ??= found.has_local_disks };
   const { found: plan, refusal } = answers.get(page, { do: "vm.plan-migration", vm: found.id, ...options }, 5000);
   const well = plan?.destination && plan.checks.every((/** @type {any} */ check) => check.passed), cast = plan?.forecast;
-  return [head, Hosts(form, "To which host?"), found.has_local_disks && Check(set, "with_disks", WITH_DISKS),
+  return [head, Hosts(form, "Destination host"), found.has_local_disks && Check(set, "with_disks", WITH_DISKS),
     !plan
-      ? h("p", refusal ?? "Checking whether that is possible …")
+      ? h("p", refusal ?? "Running checks …")
       : well
       ? h("p",
-        `${found.name} migrates to ${plan.destination}${
+        `${found.name} will migrate to ${plan.destination}${
           cast
-            ? ` in about ${seconds(cast.duration_s)}, with ${bytes(cast.wire_bytes)} over the network. Its downtime is about ${
+            ? ` in about ${seconds(cast.duration_s)}, sending ${bytes(cast.wire_bytes)} over the network. Expected downtime: ${
               seconds(cast.downtime_s)
             }.`
             : "."
-        }`, cast?.memory_bytes && ` It uses ${bytes(cast.used_bytes)} of its ${bytes(cast.memory_bytes)}.`,
-        cast?.disk_bytes > 0 && ` Its local disks have ${bytes(cast.disk_bytes)}.`,
-        cast?.throttle_share > 0 && ` It is slowed down by up to ${percent(cast.throttle_share)}.`,
-        cast && !cast.converges && " It writes to its memory faster than the memory can be copied, so this may take longer.")
+        }`, cast?.memory_bytes && ` It is using ${bytes(cast.used_bytes)} of its ${bytes(cast.memory_bytes)} of memory.`,
+        cast?.disk_bytes > 0 && ` Its local disks hold ${bytes(cast.disk_bytes)}.`,
+        cast?.throttle_share > 0 && ` It will be throttled by up to ${percent(cast.throttle_share)}.`,
+        cast && !cast.converges && " Its memory is changing faster than it can be copied, so this may take longer.")
       : Problems(plan),
     h("div.acts", back,
       well && h("button.button.main", { onclick: send(options, `Migrate ${found.name} to ${plan.destination}`) }, "Migrate"))];
@@ -177,8 +177,8 @@ function Clone({ head, back, send, set, found }) {
   draft = { name: `${found.name}-clone`, count: "1", ...draft };
   const { count, linked, start } = draft, name = draft.name.trim();
   return [head, Field(set, "name", "Name", { maxlength: 63 }), Field(set, "count", "Number of clones", { inputmode: "numeric" }),
-    Check(set, "linked", "Linked clones: share the disks, and store only changes"), Check(set, "start", "Start after cloning"),
-    isCount(count) ? Number(count) > 1 && h("p", "Each clone gets a number after the name.") : h("p.bad", "Write the number of clones, such as 2."),
+    Check(set, "linked", "Linked clones (share disks, store only changes)"), Check(set, "start", "Start after cloning"),
+    isCount(count) ? Number(count) > 1 && h("p", "A number is appended to each clone's name.") : h("p.bad", "Enter the number of clones, such as 2."),
     h("div.acts", back, name && isCount(count)
       && h("button.button.main", { onclick: send({ name, count: Number(count), linked, start }, `Clone ${found.name} as ${name}`) }, "Clone"))];
 }
@@ -187,13 +187,13 @@ function Clone({ head, back, send, set, found }) {
 function draftSize() {
   const mebibytes = Math.round(Number(draft.memory) * 1024);
   return { mebibytes,
-    mistake: !isCount(draft.vcpus) ? "Write the number of vCPUs, such as 4." : !(mebibytes > 0) && "Write the memory as a number, such as 8 or 0.5." };
+    mistake: !isCount(draft.vcpus) ? "Enter the number of vCPUs, such as 4." : !(mebibytes > 0) && "Enter the memory in GiB, such as 8 or 0.5." };
 }
 
 /** The form stays open until the VRM accepts the VM, so that you can correct what it refuses. @param {Page} page @param {() => void} close */
 export function NewVmForm(page, close) {
   const { run, time, go } = page, head = Head("New VM", null, close);
-  if (!may("vm.create")) return [head, h("p", "You don't have the right to create VMs.")];
+  if (!may("vm.create")) return [head, h("p", "You don't have permission to create VMs.")];
   const { found: usual, refusal } = answers.get(page, { do: "vm.defaults" }, 3_600_000);
   if (!usual) return [head, h("p", refusal ?? "Loading …")];
   /** @type {{ name: string }[]} */
@@ -224,8 +224,8 @@ export function NewVmForm(page, close) {
   return [head, h("form", { onsubmit: create },
     Field(set, "name", "Name", { maxlength: 63, autocomplete: "off" }),
     clusters.length > 1 && Choice("cluster", "Cluster", clusters.map((one) => [one, one])),
-    Field(set, "vcpus", "vCPUs", { inputmode: "numeric" }), Field(set, "memory", "Memory in GiB", { inputmode: "decimal" }),
-    Field(set, "percent", "Guest CPU load in %", { inputmode: "decimal" }),
+    Field(set, "vcpus", "vCPUs", { inputmode: "numeric" }), Field(set, "memory", "Memory (GiB)", { inputmode: "decimal" }),
+    Field(set, "percent", "Guest CPU load (%)", { inputmode: "decimal" }),
     portGroups.length > 0 && Choice("port_group", "Port group", [["", "Not specified"], ...portGroups.map((group) => [group.name, group.name])]),
     Check(set, "start", "Start it on the best host"),
     problem && h("p.bad", { role: "alert" }, problem),
@@ -241,8 +241,8 @@ function Resize({ head, back, send, set, found }) {
   const { mebibytes, mistake } = draftSize();
   // An unchanged field is not sent: its value is rounded, and somebody else may have changed it.
   const changes = { ...draft.vcpus !== draft.usual.vcpus && { vcpus: Number(draft.vcpus) }, ...draft.memory !== draft.usual.memory && { memory: `${mebibytes}MiB` } };
-  return [head, h("p", `It has ${inWords(found.size)}.`, Object.keys(found.size_at_restart).length > 0 && ` After its next restart, it has ${inWords(planned)}.`),
-    Field(set, "vcpus", "vCPUs", { inputmode: "numeric" }), Field(set, "memory", "Memory in GiB", { inputmode: "decimal" }),
+  return [head, h("p", `It has ${inWords(found.size)}.`, Object.keys(found.size_at_restart).length > 0 && ` After its next restart, it will have ${inWords(planned)}.`),
+    Field(set, "vcpus", "vCPUs", { inputmode: "numeric" }), Field(set, "memory", "Memory (GiB)", { inputmode: "decimal" }),
     runs && Check(set, "at_restart", "At the next restart"), mistake && h("p.bad", mistake),
     h("div.acts", back, !mistake && Object.keys(changes).length > 0
       && h("button.button.main", { onclick: send({ ...changes, at_restart: runs && draft.at_restart }) }, "Resize"))];
@@ -253,14 +253,14 @@ function Protect(form) {
   const { head, back, send, found, page } = form, host = draft.host;
   const { found: plan, refusal } = answers.get(page, { do: "vm.plan-protection", vm: found.id, host }, 5000);
   const well = plan?.standby && plan.checks.every((/** @type {any} */ check) => check.passed), cast = plan?.forecast;
-  return [head, Hosts(form, "Host of the standby"),
+  return [head, Hosts(form, "Standby host"),
     !plan
-      ? h("p", refusal ?? "Checking whether that is possible …")
+      ? h("p", refusal ?? "Running checks …")
       : well
       ? h("p",
-        `If ${plan.primary} dies, ${found.name} continues on ${plan.standby} without a restart.${
+        `If ${plan.primary} dies, ${found.name} will continue on ${plan.standby} without a restart.${
           cast
-            ? ` While it is protected, answers take ${seconds(cast.latency_s)} longer. Protection begins in about ${seconds(cast.copy_s)}.`
+            ? ` FT adds ${seconds(cast.latency_s)} to each response. Protection will start in about ${seconds(cast.copy_s)}.`
             : ""
         }`)
       : Problems(plan),
@@ -275,7 +275,7 @@ function Snapshot({ head, back, send, set, found, page: { run } }) {
   return [head,
     h("label.field", "Name",
       h("input", { value: name, maxlength: 64, oninput: (/** @type {any} */ event) => set({ name: event.target.value }) })),
-    runs && Check(set, "memory", "Include the memory, so that the VM can resume from the snapshot"), taken && h("p.bad", "It has a snapshot of this name already."),
+    runs && Check(set, "memory", "Include memory, so the VM can resume from the snapshot"), taken && h("p.bad", "A snapshot with this name already exists."),
     h("div.acts", back,
       name.trim() && !taken
         && h("button.button.main", {
@@ -289,19 +289,19 @@ function Empty({ head, back, send, set, found, page }, name) {
     vms = draft.vms ?? "migrate", offersDisks = name === "host.enter-maintenance" && vms === "migrate" && hasLocalDatastores(page);
   return [head,
     found.vms
-      ? [h("p", `${plural(found.vms, "VM")} ${found.vms === 1 ? "runs" : "run"} there.`),
+      ? [h("p", `${plural(found.vms, "VM")} ${found.vms === 1 ? "is" : "are"} running on this host.`),
         h("div.faults",
           choices.map(([value, text, more]) =>
             h("button", { key: value, class: value === vms && "on", "aria-pressed": String(value === vms),
               onclick: () => set({ vms: value }) }, h("b", text), h("small", more))
           )), offersDisks && Check(set, "with_disks", WITH_DISKS)]
-      : h("p", "No VM runs there."),
+      : h("p", "No VMs are running on this host."),
     h("div.acts", back,
       h("button.button", { class: ACTIONS[name].harm ? "harm" : "main", onclick: send({ vms, with_disks: offersDisks ? draft.with_disks : null }) }, ACTIONS[name].name))];
 }
 
 /** Times of the work on each host. */
-const WORK = [["0s", "None: only reboot"], ["1m", "1 minute"], ["5m", "5 minutes"], ["10m", "10 minutes"], ["30m", "30 minutes"], ["1h", "1 hour"]];
+const WORK = [["0s", "None (reboot only)"], ["1m", "1 minute"], ["5m", "5 minutes"], ["10m", "10 minutes"], ["30m", "30 minutes"], ["1h", "1 hour"]];
 
 /** @param {Form} form */
 function Roll({ head, back, send, set, found, page }) {
@@ -313,18 +313,18 @@ function Roll({ head, back, send, set, found, page }) {
     page.go({ view: "moves" });
   };
   return [head,
-    h("label.field", "Work on each host",
+    h("label.field", "Patch time per host",
       select(options.work, (work) => set({ work }), {}, WORK.map(([value, text]) => h("option", { key: value, value }, text)))),
-    Check(set, "bring_back", "Migrate the VMs back to each host"), Check(set, "use_reserve", "Use the reserve of admission control"),
+    Check(set, "bring_back", "Migrate the VMs back to each host"), Check(set, "use_reserve", "Use the admission control reserve"),
     hasLocalDatastores(page) && Check(set, "with_disks", WITH_DISKS),
-    plan ? RollPlan(plan, found.cluster) : h("p", refusal ?? "Checking whether that is possible …"),
+    plan ? RollPlan(plan, found.cluster) : h("p", refusal ?? "Running checks …"),
     h("div.acts", back, plan?.passed && h("button.button.main", { onclick: start }, "Start patching"))];
 }
 
 /** @param {Form} form */
 function Add({ head, back, send, set, found }) {
   const name = (draft.name ?? "").trim();
-  return [head, h("p", `The new host gets the hardware, cluster and rack of ${found.name}.`),
+  return [head, h("p", `The new host gets the same hardware, cluster and rack as ${found.name}.`),
     Field(set, "name", "Name", { maxlength: 63 }),
     h("div.acts", back, name && h("button.button.main", { onclick: send({ name }, `Add host ${name}`) }, "Add host"))];
 }

@@ -12,10 +12,10 @@ const MOST = 3;
  * @param {Page} page @param {{ ends?: number | null, ended?: number | null, to_the_end?: boolean }} fault
  */
 function endOf({ run, time }, fault) {
-  if (fault.to_the_end) return "until the end of the experiment";
-  if (fault.ends == null) return "until it is healed";
+  if (fault.to_the_end) return "until the experiment ends";
+  if (fault.ends == null) return "until healed";
   const ends = fault.ended ?? fault.ends;
-  if (ends <= time) return "is being healed";
+  if (ends <= time) return "healing";
   if (run.live) return `at most ${seconds(ends - time)} left`;
   return ends > run.last ? "until the end of the run" : `${seconds(ends - time)} left`;
 }
@@ -41,6 +41,6 @@ export function ActiveFaults(page) {
       const name = whom(row.targets, run.about), details = [row.with, endOf(page, row)];
       return h("div.fault", { key, title: row.targets.join(", ") },
         h("span", h("b", name), ` ${wordsOf(row).state} `, h("small", details.filter(Boolean).join(" · "))),
-        isPresent(page) && may(heal.do) && h("button.button", { onclick: () => order(heal, `Heal the fault of ${name}`) }, "Heal"));
+        isPresent(page) && may(heal.do) && h("button.button", { onclick: () => order(heal, `Heal fault on ${name}`) }, "Heal"));
     }), more > 0 && h("button.button", { onclick: () => go({ faults: "all" }) }, `${more} more`));
 }

@@ -39,7 +39,7 @@ export function figures(run, time) {
     early = level === "ok" && begun.some((account) => isOpen(account, until));
   /** @type {Figures} */
   const found = { loss: worst ? downtimeOf(begun, until) : "", longest: worst ? lasted(worst, until) : 0,
-    level: early ? "outage" : level, summary: early ? "An outage begins" : summary, now: 0, most: 0, lost: 0, began: null, back: null, outages: 0, launched: false, used: 0, fullest: 0,
+    level: early ? "outage" : level, summary: early ? "An outage is starting" : summary, now: 0, most: 0, lost: 0, began: null, back: null, outages: 0, launched: false, used: 0, fullest: 0,
     moves: null, faults: countOf(run.about.faults, "began", until), alarms: countOf(run.about.alarms, "raised", until) };
   let out = false, before = 0, down = 0, unsure = 0;
   for (const row of run.counts) {
@@ -77,7 +77,7 @@ export function figures(run, time) {
 export const wanted = (share) => (share > 2.5 ? `over ${percent(2.5)}` : percent(share));
 
 /** @param {number} n */
-const doNot = (n) => `${number(n)} still ${n === 1 ? "does" : "do"} not`;
+const stillDown = (n) => `${number(n)} ${n === 1 ? "is" : "are"} still down`;
 
 /**
  * What the difference brought, in a sentence.
@@ -93,24 +93,24 @@ export function outcome(a, b, one, two) {
       ? "Neither run has had an outage."
       : `Peak host demand is ${wanted(a.fullest)} in ${one}, and ${wanted(b.fullest)} in ${two}.`;
   if (!a.outages || !b.outages || !a.loss !== !b.loss) {
-    const said = (/** @type {Figures} */ f) => f.loss || (f.outages ? `${plural(f.most, "VM")} did not run` : "no outage");
-    if (a.loss && b.loss) return `The longest outage took ${exact(a.longest)} in ${one}, and ${exact(b.longest)} in ${two}.`;
+    const said = (/** @type {Figures} */ f) => f.loss || (f.outages ? `${plural(f.most, "VM")} went down` : "no outage");
+    if (a.loss && b.loss) return `The longest outage lasted ${exact(a.longest)} in ${one}, and ${exact(b.longest)} in ${two}.`;
     return `In ${one}: ${said(a)}. In ${two}: ${said(b)}.`;
   }
   if (a.back !== null && b.back !== null) {
     const less = b.back - a.back, lost = b.lost - a.lost;
-    if (Math.abs(less) >= 1) return `VMs are back ${seconds(Math.abs(less))} earlier in ${less > 0 ? one : two}.`;
+    if (Math.abs(less) >= 1) return `VMs recovered ${seconds(Math.abs(less))} sooner in ${less > 0 ? one : two}.`;
     return Math.abs(lost) < 1
-      ? `VMs are back after ${seconds(a.back)} in both runs.`
-      : `The total downtime of VMs is ${seconds(Math.abs(lost))} shorter in ${lost > 0 ? one : two}.`;
+      ? `VMs recovered after ${seconds(a.back)} in both runs.`
+      : `Total VM downtime is ${seconds(Math.abs(lost))} shorter in ${lost > 0 ? one : two}.`;
   }
   if (a.back !== null || b.back !== null) {
     const [well, done, ill, left] = a.back !== null ? [one, a, two, b] : [two, b, one, a];
-    return `All VMs were back after ${seconds(done.back ?? 0)} in ${well}. In ${ill}, ${doNot(left.now)} run.`;
+    return `All VMs recovered after ${seconds(done.back ?? 0)} in ${well}. In ${ill}, ${stillDown(left.now)}.`;
   }
   return a.now === b.now
-    ? `${plural(a.now, "VM")} ${a.now === 1 ? "does" : "do"} not run in either run.`
-    : `${plural(a.now, "VM")} ${a.now === 1 ? "does" : "do"} not run in ${one}, and ${number(b.now)} in ${two}.`;
+    ? `${plural(a.now, "VM")} ${a.now === 1 ? "is" : "are"} down in both runs.`
+    : `${plural(a.now, "VM")} ${a.now === 1 ? "is" : "are"} down in ${one}, and ${number(b.now)} in ${two}.`;
 }
 
 /**
@@ -135,6 +135,11 @@ export function branchOf(run, other) {
 /** What was changed in a run, as a branch of another. @param {Run} run @returns {[at: number, what: string][]} */
 const changesOf = (run) => run.about.changes ?? [];
 
+/** Records store settings under these names, so they can't be reworded there. @type {{ [key: string]: string }} */
+const SETTING_LABELS = { "interval of the hosts' reports": "heartbeat interval", "missed reports until a host is given up": "missed heartbeat limit" };
+/** @param {string} key */
+const settingLabel = (key) => SETTING_LABELS[key] ?? key;
+
 /**
  * In what the runs differ, in a sentence.
  * @param {Run} run
@@ -144,21 +149,21 @@ export function contrast(run, other) {
   const [a, b] = [run.about, other.about], one = run.key, two = other.key, branch = branchOf(run, other);
   if (branch) {
     const changed = branch.changes.map(([name, changes]) => `${name}: ${changes}.`);
-    return `The same run until ${clock(branch.at, a.starts)}. Then ${changed.join(" ")}`;
+    return `The runs are identical until ${clock(branch.at, a.starts)}. Then ${changed.join(" ")}`;
   }
   if (a.variant && b.variant && a.variant !== b.variant) return `The same run ${a.variant} (${one}) and ${b.variant} (${two}).`;
   if (a.datacenter !== b.datacenter)
     return `Two datacenters: ${a.datacenter} has ${plural(a.hosts.length, "host")}, ${b.datacenter} ${number(b.hosts.length)}.`;
   /** @type {{ [name: string]: string }[]} */
   const [here, there] = [a.settings ?? {}, b.settings ?? {}];
-  if (!Object.keys(here).length || !Object.keys(there).length) return "At least one of them was recorded without its settings.";
+  if (!Object.keys(here).length || !Object.keys(there).length) return "At least one run was recorded without its settings.";
   const names = [...new Set([...Object.keys(here), ...Object.keys(there)])].filter((name) => here[name] !== there[name]);
-  if (!names.length) return "Both have the same settings and the same seed.";
-  const [name] = names, values = [here[name] ?? "none", there[name] ?? "none"];
+  if (!names.length) return "Both runs have the same settings and seed.";
+  const [key] = names, name = settingLabel(key), values = [here[key] ?? "none", there[key] ?? "none"];
   if (names.length === 1)
     return values.some((value) => value.startsWith("#")) // marks of long settings, which say only whether they are the same
       ? `Only one setting differs: ${name}.`
       : `Only one setting differs: ${name}. ${one}: ${values[0]}. ${two}: ${values[1]}.`;
   const more = names.length > 3 ? `, and ${number(names.length - 3)} more` : "";
-  return `${number(names.length)} settings differ: ${names.slice(0, 3).join(", ")}${more}.`;
+  return `${number(names.length)} settings differ: ${names.slice(0, 3).map(settingLabel).join(", ")}${more}.`;
 }

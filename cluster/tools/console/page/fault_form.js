@@ -17,7 +17,7 @@ import { h } from "./ui.js";
 
 const DURATIONS = [["10s", "10 s"], ["1m", "1 min"], ["10m", "10 min"], ["", "until healed"]];
 const PLANES = { management: "heartbeats and commands", storage: "disks", migration: "migrations", service: "clients" };
-const WAYS = { both: "both ways", out: "what it sends", in: "what it gets" };
+const WAYS = { both: "both ways", out: "outgoing", in: "incoming" };
 /** Kinds that are in sight at first. */
 const FIRST = 5;
 
@@ -29,7 +29,7 @@ let draft = /** @type {{ of: string, values: { [key: string]: string }, [field: 
 export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
   const { run, state, go } = page, { found: offer, refusal } = answers.get(page, { do: "fault.kinds" }, 600_000);
   if (!offer)
-    return [h("p", refusal ?? "Loading the possible faults …"), h("div.acts", h("button.button", { onclick: close }, "Close"))];
+    return [h("p", refusal ?? "Loading faults …"), h("div.acts", h("button.button", { onclick: close }, "Close"))];
   const thing = chosen === "*" ? firstOf(offer.names, kindOfThing) : { role: kindOfThing, name: chosen };
   const rack = thing.role === "rack", role = rack ? "host" : thing.role;
   const targets = rack ? hostsOf(run.about, thing.name) : [thing.name];
@@ -39,7 +39,7 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
   const kind = kinds.find((/** @type {Kind} */ one) => one.kind === state.fault) ?? kinds[0];
   const near = Near(page, thing, offer.names);
   if (!kind)
-    return [near, h("p", "Nothing of that kind can fail here."),
+    return [near, h("p", "No faults are available for this component."),
       h("div.acts", h("button.button", { onclick: close }, "Close"))];
   const of = `${state.menu} ${kind.kind}`;
   if (draft.of !== of)
@@ -79,7 +79,7 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
             name.replace(/^(the|rack) /, (/** @type {string} */ word) => word[0].toUpperCase() + word.slice(1))
           } ${does.toLowerCase()}.`)),
     h("div.acts", h("button.button", { onclick: close }, "Cancel"),
-      !wrong && h("button.button.harm", { onclick: start }, "Inject the fault"))];
+      !wrong && h("button.button.harm", { onclick: start }, "Inject fault"))];
 }
 
 /** The first thing of its kind. Without any, the VRM, which is everywhere. @param {{ [role: string]: string[] }} names @param {string} role */
@@ -92,12 +92,12 @@ const hostsOf = (about, rack) =>
 /** Whom it hits, and who would stay down. @param {any} reach @param {string} does */
 function said(reach, does) {
   if (!reach) return does;
-  if (reach.vms === undefined) return `${does} The affected VMs are unknown while the VRM does not answer.`;
+  if (reach.vms === undefined) return `${does} The affected VMs are unknown while the VRM is not responding.`;
   const hit = [reach.hosts > 1 && plural(reach.hosts, "host"), reach.vms > 0 && plural(reach.vms, "VM")].filter(Boolean).join(
     " and ",
   );
   const forecast = reach.forecast ? ` ${reach.forecast}` : "";
-  if (!hit) return `${does} This affects no VM directly.${forecast}`;
+  if (!hit) return `${does} No VMs are directly affected.${forecast}`;
   const clients = reach.watched
     ? (reach.watched === reach.vms
       ? (reach.vms === 1 ? "with clients" : "all with clients")
@@ -138,7 +138,7 @@ function Near({ run, frame, state, go }, thing, names) {
           onclick: () => choose(`${role}:${name}`) }, role === "rack" ? `rack ${short(name, 8)}` : short(name, 12))
       )),
     select(there ? "" : `${thing.role}:${thing.name}`, (menu) => menu && choose(menu), { class: "other",
-      "aria-label": "What fails" }, h("option", { value: "" }, "Something else …"),
+      "aria-label": "Fault target" }, h("option", { value: "" }, "Other target …"),
       others.filter(([, all]) => all.length).map(([role, all]) =>
         h("optgroup", { key: role, label: ROLES[/** @type {string} */ (role)] ?? role },
           /** @type {string[]} */ (all).map((name) => h("option", { key: name, value: `${role}:${name}` }, called(name))))
@@ -158,7 +158,7 @@ function Kinds({ go, state }, kinds, chosen) {
     const { choice, consequence } = wordsOf(kind);
     return h("button", { key: kind.kind, class: kind === chosen && "on", "aria-pressed": String(kind === chosen),
       title: kind.effect, onclick: () => go({ fault: kind.kind }) }, h("b", choice), h("small", consequence));
-  }), !all && h("button.more", { onclick: () => go({ all: "yes" }) }, `${kinds.length - FIRST} other faults`));
+  }), !all && h("button.more", { onclick: () => go({ all: "yes" }) }, `${kinds.length - FIRST} more faults`));
 }
 
 /** Parameters; those that say the most come first. @param {Kind} kind @param {(values: object) => void} set */
@@ -184,8 +184,8 @@ function Links({ run }, offer, targets, set) {
       select(draft[field] ?? "", (value) => set({ [field]: value }), {}, h("option", { value: "" }, usual),
         options.map(([value, text]) => h("option", { key: value, value }, text))));
   return h("div.values",
-    choice("peer", "towards", "everybody", peers.map((/** @type {string} */ name) => [name, called(name)])),
-    choice("plane", "for", "everything",
+    choice("peer", "peer", "all peers", peers.map((/** @type {string} */ name) => [name, called(name)])),
+    choice("plane", "traffic", "all traffic",
       offer.planes.map((/** @type {string} */ plane) => [plane, PLANES[/** @type {keyof typeof PLANES} */ (plane)] ?? plane])),
     choice("way", "direction", WAYS.both,
       offer.directions.filter((/** @type {string} */ way) => way !== "both").map((

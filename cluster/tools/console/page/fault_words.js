@@ -17,11 +17,11 @@ export const stopsSite = ({ kind }) => Object.hasOwn(KINDS, kind) && KINDS[kind]
 
 /** What can fail, in words. @type {{ [role: string]: string }} */
 export const ROLES = { host: "Host", vm: "VM", rack: "Rack", uplink: "Uplink", physical_switch: "Switch",
-  datastore: "Datastore", array: "Storage array", vrm: "VRM", gateway: "Gateway", arbiter: "Arbiter",
-  vrm_node: "Node of the VRM", array_node: "Node of an array", site: "Site" };
+  datastore: "Datastore", array: "Storage array", vrm: "VRM", gateway: "Gateway", arbiter: "Witness",
+  vrm_node: "VRM node", array_node: "Array node", site: "Site" };
 
 /** @type {{ [name: string]: string }} */
-const OWN = { vrm: "the VRM", gateway: "the gateway of clients", arbiter: "the arbiter" };
+const OWN = { vrm: "the VRM", gateway: "the client gateway", arbiter: "the witness" };
 
 /** @param {string} name */
 export const called = (name) => (Object.hasOwn(OWN, name) ? OWN[name] : name);

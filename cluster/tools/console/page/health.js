@@ -11,7 +11,7 @@ import { exact } from "./outages.js";
 import { isOver, knownAt } from "./past.js";
 
 /** @type {Health} */
-const UNKNOWN = { began: 0, ended: null, level: "unknown", summary: "Health is not known yet", problems: [], recent_outages: [], unanswered: 0, lost_site: "" };
+const UNKNOWN = { began: 0, ended: null, level: "unknown", summary: "Health is not yet known", problems: [], recent_outages: [], unanswered: 0, lost_site: "" };
 
 /** @param {Run} run @param {number} time @returns {Health} */
 export const healthAt = ({ about }, time) => knownAt(about.health, time) ?? UNKNOWN;

@@ -15,7 +15,7 @@ else if (!location.search) {
 async function present() {
   const answer = await fetch("session"), part = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
   if (!answer.ok) return;
-  part("title").textContent = `You are ${(await answer.json()).user}`;
+  part("title").textContent = `Logged in as ${(await answer.json()).user}`;
   document.getElementById("token")?.remove();
   part("present").hidden = false;
   part("back").addEventListener("click", () => leave("./"));
@@ -41,7 +41,7 @@ form.addEventListener("submit", async (event) => {
     if (answer.ok) return leave((await answer.json()).page);
     problem.textContent = sentence((await answer.json()).problem);
   } catch {
-    problem.textContent = "The server does not answer. Try again in a moment.";
+    problem.textContent = "The server is not responding. Try again in a moment.";
   }
   button.disabled = false;
   /** @type {HTMLInputElement} */ (form.elements.namedItem("password")).select();

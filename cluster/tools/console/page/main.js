@@ -91,7 +91,7 @@ function showProblem(reason) {
   render(document.getElementById("page"),
     reason
       ? nothing("This page cannot be shown", reason, "fusion console")
-      : nothing("The server of this page does not answer", "The page appears as soon as it does. This lists what runs:", "fusion status"));
+      : nothing("The console server is not responding", "The page will load as soon as it responds. To see what is running:", "fusion status"));
 }
 
 /**
@@ -105,7 +105,7 @@ function part(make, page) {
     return make(page);
   } catch (error) {
     console.error(error);
-    return nothing("This part cannot be shown", `${error}`);
+    return nothing("This section cannot be shown", `${error}`);
   }
 }
 

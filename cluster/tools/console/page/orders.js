@@ -48,14 +48,14 @@ export async function ask(wanted, waits = () => {}) {
       answer = await fetch("orders", { method: "POST", headers: { "Content-Type": "application/json" },
         body: JSON.stringify(wanted) });
     } catch {
-      if (failed === WAIT.length) throw new Refusal("The server does not answer.", true);
+      if (failed === WAIT.length) throw new Refusal("The server is not responding.", true);
       waits();
       await new Promise((ready) => setTimeout(ready, WAIT[failed]));
       continue;
     }
     const found = await answer.json().catch(() => ({}));
     if (answer.ok) return found;
-    throw new Refusal(sentence(withoutOptions(found.problem ?? `The server refused it (${answer.status}).`)), found.away === true);
+    throw new Refusal(sentence(withoutOptions(found.problem ?? `The server refused the request (HTTP ${answer.status}).`)), found.away === true);
   }
 }
 
@@ -84,7 +84,7 @@ async function send(one) {
   redraw();
   try {
     const { tasks = [], detail = "" } = await ask(one.wanted, () => {
-      Object.assign(one, { state: "waits", text: "Waits for the server" });
+      Object.assign(one, { state: "waits", text: "Waiting for the server" });
       redraw();
     });
     Object.assign(one, { state: tasks.length ? "goes" : "done", tasks, text: detail, detail });
@@ -138,7 +138,7 @@ function follow(one, { run }) {
       one.tasks.reduce((sum, task) => sum + (task.status === "succeeded" ? 100 : task.percent ?? 0), 0) / one.tasks.length,
     );
     const reason = open.find((task) => task.status === "pending")?.reason;
-    one.text = reason ? `Waits for ${reason}` : percent ? `${percent}\u00a0%` : "In progress";
+    one.text = reason ? `Waiting for ${reason}` : percent ? `${percent}\u00a0%` : "In progress";
     if (open[0].kind === ROLL && open[0].reason) one.text = `${percent}\u00a0% · ${open[0].reason}`;
     return;
   }

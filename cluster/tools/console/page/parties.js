@@ -20,7 +20,7 @@ const pairState = ({ nodes, active, standby }) => ({ state: nodes.map(([node, ro
 
 /** State of a group in a few words. @param {SiteGroup} group @param {Page} page */
 export function groupState({ state, served_by, copied }, { run, time }) {
-  if (state === "moving") return "fails over";
+  if (state === "moving") return "failing over";
   const age = copied == null ? "no copy yet" : `copy ${seconds(Math.max(1, time - copied))} old`;
   return [served_by !== run.about.datacenter && `served by ${served_by}`, state === "overtaken" ? "not copied" : age, state === "late" && "late"].filter(Boolean).join(", ");
 }
@@ -37,10 +37,10 @@ export function partiesAt(page) {
     const names = [party.target, ...party.pair?.nodes.map(([node]) => node) ?? []];
     const own = faults.flatMap((fault) => names.filter((name) => fault.targets.includes(name)).map((name) => `${name} ${wordsOf(fault).state}`));
     const dark = lost(party.site ? party.target : about.datacenter);
-    found.push({ ...party, faults: own, ...(dark ? { state: "without power", level: "error" } : own.length && party.level === "good" ? { level: "warn" } : {}) });
+    found.push({ ...party, faults: own, ...(dark ? { state: "powered off", level: "error" } : own.length && party.level === "good" ? { level: "warn" } : {}) });
   };
   /** @type {(answers: boolean | undefined) => Pick<Party, "state" | "level">} */
-  const single = (answers) => answers === undefined ? { state: "unknown", level: "unknown" } : answers ? { state: "answers", level: "good" } : { state: "does not answer", level: "error" };
+  const single = (answers) => answers === undefined ? { state: "unknown", level: "unknown" } : answers ? { state: "responding", level: "good" } : { state: "not responding", level: "error" };
 
   const vrm = pairs.find(({ name }) => name === "vrm");
   add({ id: "vrm", kind: "Virtual resource manager", title: "VRM", role: "vrm", target: "vrm", pair: vrm, ...(vrm ? pairState(vrm) : single(!frame.gap)),
@@ -52,7 +52,7 @@ export function partiesAt(page) {
     const answers = frame.gap || !own.length ? undefined : own.some(({ reachable }) => reachable); // only the VRM says so
     const kind = stores.get(array)?.[0].kind, trouble = troublesAt(page.run, time).find(({ store }) => names.includes(store));
     /** @type {Partial<Party>} */
-    const condition = !(kind && answers) ? {} : !trouble ? { state: kind === "local" ? "no VM waits" : "healthy" }
+    const condition = !(kind && answers) ? {} : !trouble ? { state: kind === "local" ? "no VMs waiting" : "healthy" }
       : { state: `${kind === "local" ? `${trouble.store}: ` : ""}${trouble.phrase}`, level: trouble.condition === "degraded" ? "warn" : "error" };
     add({ id: `array:${array}`, kind: kindOf(kind), title: array, role: "array", target: array, pair, stores: own.map(({ store }) => store),
       ...(pair ? pairState(pair) : single(answers)), ...(pair && answers === false ? { level: "error" } : {}), ...condition });
@@ -63,16 +63,16 @@ export function partiesAt(page) {
     const pools = troublesAt(page.run, time).filter(({ witness }) => witness === "missing").map(({ store }) => store);
     const cut = [...pairs.flatMap((pair) => pair.no_witness), ...pools];
     const heard = pairs.some((pair) => pair.nodes.some(([, role]) => role !== "down")) || (hasPool && !frame.gap);
-    add({ id: "witness", kind: hasPool ? "Witness of pairs and pools" : "Witness of all pairs", title: "Witness", role: "arbiter", target: "arbiter",
-      ...(cut.length ? { state: `does not answer ${cut.join(", ")}`, level: "warn" } : single(heard || undefined)) });
+    add({ id: "witness", kind: hasPool ? "Witness for pairs and pools" : "Witness for all pairs", title: "Witness", role: "arbiter", target: "arbiter",
+      ...(cut.length ? { state: `not responding to ${cut.join(", ")}`, level: "warn" } : single(heard || undefined)) });
   }
 
   for (const site of presentAt(/** @type {Site[]} */ (about.sites), time)) {
     const groups = presentAt(/** @type {SiteGroup[]} */ (about.site_groups), time), runs = site.answering.includes(site.name) || site.connected,
-      trouble = !runs ? "does not answer" : !site.connected && site.answering.length > 1 ? "line is cut" : "";
+      trouble = !runs ? "not responding" : !site.connected && site.answering.length > 1 ? "site link down" : "";
     const worst = groups.toSorted((a, b) => Number(a.state === "protected") - Number(b.state === "protected"));
     const said = [trouble, ...worst.slice(0, 2).map((group) => `${group.name}: ${groupState(group, page)}`), groups.length > 2 && `${groups.length - 2} more`];
-    add({ id: "site", kind: "Other site", title: site.name, role: "site", target: site.name, site, groups, state: said.filter(Boolean).join(" · ") || "answers",
+    add({ id: "site", kind: "Other site", title: site.name, role: "site", target: site.name, site, groups, state: said.filter(Boolean).join(" · ") || "responding",
       level: trouble ? "error" : groups.some(({ state }) => state !== "protected") ? "warn" : "good" });
   }
   return found;

@@ -8,11 +8,11 @@ import { isOver } from "./past.js";
 
 /** Conditions, the worst first, with what they mean for VMs. @type {{ [condition: string]: string }} */
 export const EFFECTS = {
-  lost: "VMs with lost volumes stop, and cannot start.",
-  blocked: "Reads and writes wait.",
-  stalled: "Reads and writes wait for some seconds.",
-  unknown: "It does not answer the VRM.",
-  degraded: "All volumes are served, with fewer copies.",
+  lost: "VMs with lost volumes stop and cannot be started.",
+  blocked: "Reads and writes are blocked.",
+  stalled: "Reads and writes stall for a few seconds.",
+  unknown: "It is not responding to the VRM.",
+  degraded: "All volumes are available, but with fewer copies.",
 };
 const ORDER = Object.keys(EFFECTS);
 
@@ -29,4 +29,4 @@ export function copiesNote({ about }, time, name) {
 }
 
 /** @param {string | undefined} kind of a datastore; one on an array has none */
-export const kindOf = (kind) => (!kind ? "Storage array" : kind === "local" ? "Local datastores" : `Pool like ${kind}`);
+export const kindOf = (kind) => (!kind ? "Storage array" : kind === "local" ? "Local datastores" : `Pool (like ${kind})`);

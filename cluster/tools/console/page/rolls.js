@@ -20,7 +20,7 @@ const lasted = (time) => time == null ? "unknown" : time ? seconds(time) : "–"
 const More = (all) => all.length > LISTED && h("p", `and ${number(all.length - LISTED)} more`);
 
 /** @param {any} figures */
-const unprotected = ({ unprotected_s }) => unprotected_s > 0 && ` Protected VMs lack a standby for ${seconds(unprotected_s)}.`;
+const unprotected = ({ unprotected_s }) => unprotected_s > 0 && ` Protected VMs are without a standby for ${seconds(unprotected_s)}.`;
 
 /** The dry run. @param {any} plan @param {string} cluster */
 export function RollPlan(plan, cluster) {
@@ -28,9 +28,9 @@ export function RollPlan(plan, cluster) {
     return [h("ul.problems", plan.refusals.slice(0, LISTED).map((/** @type {any} */ { reason }) =>
       h("li", withoutOptions(reason)))), More(plan.refusals)];
   return [
-    h("p", `Patching ${plural(plan.hosts.length, "host")} of ${cluster} takes about ${seconds(plan.duration_s)}, with ${plural(plan.migrations, "migration")}.`,
-      plan.throttle_share > 0 && ` Guests are slowed down by up to ${percent(plan.throttle_share)}.`,
-      plan.without_reserve_s > 0 && ` For ${seconds(plan.without_reserve_s)} there is no failover reserve.`, unprotected(plan)),
+    h("p", `Patching ${plural(plan.hosts.length, "host")} in ${cluster} will take about ${seconds(plan.duration_s)}, with ${plural(plan.migrations, "migration")}.`,
+      plan.throttle_share > 0 && ` Guests will be throttled by up to ${percent(plan.throttle_share)}.`,
+      plan.without_reserve_s > 0 && ` There will be no failover reserve for ${seconds(plan.without_reserve_s)}.`, unprotected(plan)),
     h("table.table", plan.hosts.slice(0, LISTED).map((/** @type {any} */ turn) =>
       h("tr", h("td", short(turn.host, 16)), h("td.right", plural(turn.migrations, "migration")), h("td.right", lasted(turn.duration_s))))),
     More(plan.hosts), h("p", plan.notes.map(sentence).join(" "))];
@@ -54,7 +54,7 @@ function Report({ can }, roll) {
     status !== "succeeded" && reason && h("p", { class: status === "failed" && "bad" }, reason),
     roll.warnings.map((/** @type {string} */ warning) => h("p.warn", `Warning: ${warning}`)),
     h("div.turns", h("table.table",
-      h("tr", ["Host", "Reached", "Time", "Migrations", "Longest pause", "Throttle", "No reserve"].map((name, i) => h("th", { class: i > 1 && "right" }, name))),
+      h("tr", ["Host", "Phase", "Time", "Migrations", "Longest pause", "Throttle", "No reserve"].map((name, i) => h("th", { class: i > 1 && "right" }, name))),
       [...hosts, { ...roll, host: "Total", phase: "" }].map((turn) =>
         h("tr", h("td", h("b", short(turn.host))), h("td", turn.phase),
           [lasted(turn.duration_s), number(turn.migrations), turn.longest_pause_s === null ? "unknown" : lasted(turn.longest_pause_s),
@@ -62,5 +62,5 @@ function Report({ can }, roll) {
             .map((text) => h("td.right", turn.phase === "pending" ? "" : text)))))),
     h("p.quiet", `Forecast: ${seconds(roll.plan.duration_s)}. `, roll.plan.notes.map(sentence).join(" "), unprotected(roll)),
     roll.ended_s == null && can && may("task.cancel")
-      && h("div.acts", h("button.button", { onclick: () => order({ do: "task.cancel", id: roll.task }, "Cancel the rolling maintenance") }, "Cancel")));
+      && h("div.acts", h("button.button", { onclick: () => order({ do: "task.cancel", id: roll.task }, "Cancel rolling maintenance") }, "Cancel")));
 }

@@ -18,10 +18,13 @@
  * @typedef {{ chunk: (number: number) => Promise<Uint8Array | null>, follow?: () => unknown }} Source
  * @typedef {{ bytes: Uint8Array, columns: number[][] }} Columns of a frame, each with its place and size
  */
-export const STATES = ["runs", "silent", "waits", "boots", "moves", "stopped", "gone", "paused", "hibernated", "protected",
-  "down", "frozen", "at other site", "no answer"];
+export const STATES = ["running", "not responding", "waiting", "booting", "migrating", "stopped", "gone", "paused", "hibernated", "protected",
+  "down", "frozen", "at other site", "unreachable"];
+/** CSS classes that give each VM state its shape. */
+export const STATE_SIGNS = ["", "silent", "waits", "boots", "moves", "stopped", "", "paused", "hibernated", "protected",
+  "down", "frozen", "site", "unreachable"];
 export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE, UNREACHABLE] = STATES.keys();
-export const HOST_STATES = ["in use", "silent", "dead", "boots", "off", "in maintenance", "on standby", "cut off",
+export const HOST_STATES = ["in use", "not responding", "dead", "booting", "off", "in maintenance", "on standby", "cut off",
   "without storage", "absent", "no quorum"];
 export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY, ISOLATED, STORAGE_LESS, ABSENT, NO_QUORUM] = HOST_STATES.keys();
 

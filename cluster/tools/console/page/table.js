@@ -74,6 +74,6 @@ export function Table({ state, go }, list, beside) {
           const content = each.cell ? each.cell(row) : each.value(row);
           return h("td", { class: classOf(each) }, i ? content : h("button.link", content)); // a button, so that keys reach the row
         }))))),
-      !found.length && h("p.quiet", rows.length ? `No ${what} matches the filter.` : `No ${what}s at this second.`)),
+      !found.length && h("p.quiet", rows.length ? `No ${what}s match the filter.` : `No ${what}s at this time.`)),
   ];
 }

@@ -34,12 +34,13 @@ export function drawTile(c, look, { x, y, w, h }, { name, state, load, from }) {
   const bright = works && (look.light ? load > .76 : load > .56),
     ink = works ? (bright ? (look.light ? "#ffffff" : "#0c1a26") : look.ink) : look.light ? look.ink : colour;
   const share = `${Math.round(load * 100)} %`, said = state === RUNS ? share : state === PROTECTED ? (w > 118 ? `${share}, protected` : share)
-    : state === BOOTS && from && w > 90 + 7 * withoutDomain(from).length ? `boots, was on ${from}` : STATES[state];
+    : state === BOOTS && from && w > 104 + 7 * withoutDomain(from).length ? `booting, was on ${from}` : STATES[state];
+  const saidWidth = works ? 42 : Math.max(42, Math.min(84, w / 2));
   const tall = h >= 30, middle = y + h / 2 - (state === BOOTS ? 1.5 : 0), size = Math.max(11.5, Math.min(17, h * .2, w * .1)),
     left = x + Math.max(state === ABANDONED ? 10 : 7, size * .7), apart = size * (h < 38 ? .55 : .66);
-  write(c, name, left, tall ? middle - apart : middle, ink, `500 ${size}px ${look.font}`, "left", tall || w < 96 ? w - 12 : w - 50);
+  write(c, name, left, tall ? middle - apart : middle, ink, `500 ${size}px ${look.font}`, "left", tall || w < 96 ? w - 12 : w - saidWidth - 8);
   if (tall) write(c, said, left, middle + apart, ink, `${size - .5}px ${look.font}`, "left", w - 12);
-  else if (w >= 96) write(c, said, x + w - 7, middle, ink, `11px ${look.font}`, "right", 42);
+  else if (w >= 96) write(c, said, x + w - 7, middle, ink, `11px ${look.font}`, "right", saidWidth);
 }
 
 /**

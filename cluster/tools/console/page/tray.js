@@ -17,8 +17,8 @@ const WORDS = {
   [OFF]: ["is stopped", "are stopped"],
   [HIBERNATED]: ["is hibernated", "are hibernated"],
   [ELSEWHERE]: ["is at the other site", "are at the other site"],
-  [ABANDONED]: ["is off after a failure", "are off after a failure"],
-  [WAITS]: ["waits for a host", "wait for a host"],
+  [ABANDONED]: ["is down after a failure", "are down after a failure"],
+  [WAITS]: ["is waiting for a host", "are waiting for a host"],
 };
 
 /** Returns the VMs without a host in groups, each with its words. @param {Frame} frame @param {number} hosts */

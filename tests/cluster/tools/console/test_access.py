@@ -108,7 +108,7 @@ def test_only_posts_of_the_page_itself_change_anything(port: int) -> None:
 def test_a_viewer_is_told_which_right_is_missing(port: int) -> None:
     answer = post(port, "/orders", cookie=VIEWER["value"])
     assert answer.status == 403
-    assert "guest lacks the right vm.use" in answer.json["problem"]
+    assert "guest doesn't have the vm.use permission" in answer.json["problem"]
 
 
 def test_nothing_but_files_of_the_page_is_served(port: int) -> None:

@@ -148,11 +148,11 @@ def test_the_table_has_the_recorded_end_and_not_the_time_of_its_sample(
 @pytest.mark.parametrize(
     ("document", "reason"),
     [
-        ({}, "kind: write one of"),
-        ({"kind": "host_crash"}, "targets: missing; name a host"),
+        ({}, "kind: must be one of"),
+        ({"kind": "host_crash"}, "targets: missing; specify a host"),
         ({"kind": "host_crash", "targets": ["cna-*"]}, "is not the name of any host"),
         ({"kind": "host_crash", "targets": ["cna-01"], "lasts": "long"}, "lasts: "),
-        ({"kind": "host_crash", "targets": ["cna-01"], "latency": "1s"}, "latency: unknown here"),
+        ({"kind": "host_crash", "targets": ["cna-01"], "latency": "1s"}, "latency: unknown key"),
         ({"kind": "slow_link", "targets": ["cna-01"], "latency": "much"}, "latency: "),
         ({"kind": "slow_link", "targets": ["cna-01"]}, "impairs nothing"),
         ({"kind": "partition", "targets": ["cna-01"], "planes": ["air"]}, "planes: 'air'"),

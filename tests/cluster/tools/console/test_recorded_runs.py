@@ -50,12 +50,12 @@ def cut(path: Path) -> None:
 @pytest.mark.parametrize(
     ("damage", "reason"),
     [
-        (lambda run: cut(run / "picture.json"), "is damaged: this is not JSON"),
+        (lambda run: cut(run / "picture.json"), "is damaged: not valid JSON"),
         (lambda run: cut(run / "picture.bin"), "picture.bin is damaged: it has"),
         (lambda run: (run / "picture.bin").unlink(), "picture.bin cannot be read: No such file"),
-        (lambda run: (run / "picture.json").write_text("[]"), "these are no pictures"),
-        (lambda run: (run / "picture.json").write_text('{"format": 9}'), "a later version"),
-        (lambda run: (run / "picture.json").write_text('{"format": 1}'), "list of frames"),
+        (lambda run: (run / "picture.json").write_text("[]"), "not a state history"),
+        (lambda run: (run / "picture.json").write_text('{"format": 9}'), "a newer version"),
+        (lambda run: (run / "picture.json").write_text('{"format": 1}'), "frame list"),
     ],
 )
 def test_a_damaged_run_is_refused_with_its_cause(
@@ -122,7 +122,7 @@ def test_what_a_missing_row_was_about_stays_as_it_was(name: str, tmp_path: Path)
 @pytest.mark.parametrize(
     ("before", "after", "reason"),
     [
-        ("state", "Zustand", "hosts.csv: its first line has no column 'state'"),
+        ("state", "Zustand", "hosts.csv: column 'state' is missing from the header"),
         ("0.5,cna-01", "00:05 Uhr,cna-01", "time_s is '00:05 Uhr'"),
     ],
 )

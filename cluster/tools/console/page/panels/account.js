@@ -10,7 +10,7 @@ import { h } from "../ui.js";
 const MOST = 3;
 
 /** Shapes of phases, with their meanings. */
-export const SIGNS = { waits: "waits for a timer", boots: "boots", stuck: "waits for a repair", unexplained: "unexplained" };
+export const SIGNS = { waits: "waiting for a timer", boots: "booting", stuck: "waiting for a repair", unexplained: "unexplained" };
 
 /** @param {Phase} phase @returns {keyof typeof SIGNS} */
 export function signOf({ cause, ending }) {
@@ -34,7 +34,7 @@ export function DownNow(groups, time, heading) {
 export function Outlook(account, time) {
   const outlook = outlookOn(account, time);
   if (!outlook) return h("p", h("b", "Now: "), phaseOn(account, time).text);
-  const { now, due, end, then } = outlook, left = due != null && `, about ${span(due - time)} more`;
+  const { now, due, end, then } = outlook, left = due != null && `, about ${span(due - time)} left`;
   return [now.map((text) => h("p", h("b", "Now: "), text, left)), end && h("p", h("b", "End: "), end), then && h("p", h("b", "Then: "), then)];
 }
 
@@ -49,7 +49,7 @@ export function Bar(account, time) {
   const causes = [...Map.groupBy(account.phases.filter(({ began }) => began <= time), ({ text }) => text)]
     .map(([text, phases]) => ({ text, sign: signOf(phases[0]), lost: lostUntil({ phases }, time) }));
   const total = lostUntil(account, time) || 1;
-  return h("div.causes", h("p.quiet", account.need || `Downtime of ${account.name}`),
+  return h("div.causes", h("p.quiet", account.need || `${account.name} downtime`),
     h("div.stack", causes.map(({ text, sign, lost }) => h(`i.part.${sign}`, { key: text, title: text, style: `flex-grow:${100 * lost / total}` }))),
     h("div.rows", causes.map(({ text, sign, lost }) => [h(`i.sign.${sign}`), h("b", exact(lost)), h("span", text)])));
 }

@@ -56,9 +56,9 @@ export function VmDetails(page, row, ft) {
   return [
     Load(page, name, (frame) => frame.vmLoad[row]),
     Facts(
-      ["Identity", spec?.id],
+      ["ID", spec?.id],
       ["Cluster", about.clusters?.length > 1 && spec?.cluster],
-      ["Processors", spec && `${plural(spec.vcpus, "vCPU")} at ${gigahertz(spec.mhz)}`],
+      ["CPU", spec && `${plural(spec.vcpus, "vCPU")} at ${gigahertz(spec.mhz)}`],
       ["Memory", spec && bytes(spec.memory)],
       ["Network", spec?.cards.map(([portGroup, mac, addresses, security]) =>
         Line(addresses.join(", ") || "no address", portGroup, mac, security.length > 0 && `security: ${security.join(", ")}`))],
@@ -95,7 +95,7 @@ export function HostDetails(page, row, ft) {
     Facts(
       ["Full name", about.domain && h("code", name)],
       ["Cluster", about.ha_off?.includes(about.cluster[row]) && `${about.cluster[row]}, with HA off`],
-      ["Processors", spec && Line(`${plural(spec.cores, "core")} at ${gigahertz(spec.mhz)}`, plural(spec.sockets, "socket"), spec.generation)],
+      ["CPU", spec && Line(`${plural(spec.cores, "core")} at ${gigahertz(spec.mhz)}`, plural(spec.sockets, "socket"), spec.generation)],
       ["Memory", spec && (used === undefined ? bytes(spec.memory)
         : [Line(`${bytes(used)} of ${bytes(spec.usable)} used`, `${bytes(spec.memory)} installed`),
           h("span.meter", h("i", { style: `width:${Math.min(100, used / spec.usable * 100)}%` }))])],

@@ -12,5 +12,5 @@ export function Events({ run, frame, time }) {
     past.length
       ? h("ol.events", past.slice(0, SHOWN).map(([at, level, who, text]) =>
         h("li", { key: `${at} ${who} ${text}`, class: level }, h("time", clock(at, run.about.starts)), h("i"), h("p", who, " ", h("span.quiet", text)))))
-      : h("p.quiet", frame.gap ? "No events arrive while the VRM does not answer." : "No events so far."));
+      : h("p.quiet", frame.gap ? "No events arrive while the VRM is not responding." : "No events so far."));
 }

@@ -50,5 +50,5 @@ export function Takeovers({ run, time }) {
     h("ol.events", all.slice(-MOST).reverse().map((takeover) =>
       h("li", { class: takeover.cause === "planned" ? "info" : "warn" }, h("time", clock(takeover.ended, run.about.starts)), h("i"),
         h("p", h("b", takeover.vm), ` ${takeover.from} → ${takeover.to} `, h("span.quiet", describeTakeover(takeover)))))),
-    all.length > MOST && h("p.quiet", `${number(all.length - MOST)} before that`));
+    all.length > MOST && h("p.quiet", `${number(all.length - MOST)} earlier`));
 }

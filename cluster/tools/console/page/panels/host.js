@@ -9,7 +9,7 @@ import { downAt } from "../accounts.js";
 import { Outlook } from "./account.js";
 import { describeTakeover, takeoversUntil } from "../fault_tolerance.js";
 import { gapOf } from "../outages.js";
-import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, OFF, PROTECTED, reports, RUNS, STATES, UNREACHABLE } from "../run.js";
+import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, OFF, PROTECTED, reports, RUNS, STATE_SIGNS, STATES, UNREACHABLE } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
 import { HostDetails, reveal, VmDetails } from "./details.js";
@@ -39,7 +39,7 @@ export function Host(page) {
     h("div.list.vms", shown.map((vm) => {
       const s = frame.vmState[vm], share = frame.vmLoad[vm] / 255, title = about.vms[vm];
       return h("button.vm", { key: vm, class: title === state.vm && "on", title, onclick: () => go({ vm: title === state.vm ? null : title }) }, h("span", short(title, 18)),
-        s === RUNS ? h("span.meter", h("i", { style: `width:${share * 100}%` })) : h("i.sign", { class: STATES[s] }),
+        s === RUNS ? h("span.meter", h("i", { style: `width:${share * 100}%` })) : h("i.sign", { class: STATE_SIGNS[s] }),
         h("em", s === RUNS ? percent(share) : STATES[s]));
     })),
     vms.length > SHOWN && h("button.button", { onclick: () => go({ vms: shown === vms ? null : name }) }, shown === vms ? "Show fewer" : `Show all ${number(vms.length)}`),
@@ -53,7 +53,7 @@ export function Vm(page) {
   const account = downAt(run, time).flat().find(({ kind, name }) => kind === "vm" && name === state.vm);
   const look = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
   return h("section", { key: "vm", paint: reveal(state.vm ?? "") },
-    h("h2", state.vm, h("small", [host ? `on ${host}` : look !== OFF && "on no host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "runs, but "}gives no answer` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
+    h("h2", state.vm, h("small", [host ? `on ${host}` : look !== OFF && "not on a host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "running, but "}unreachable` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
     account && h("div.account", Outlook(account, time)),
     VmActions(page, state.vm ?? ""),
@@ -73,7 +73,7 @@ export function rowOf({ run: { about: { vms } }, frame }, name) {
 /** Link to Grafana, while that runs. @param {Page} page @param {"host" | "vm"} kind @param {string} name */
 function Dashboard({ run: { about } }, kind, name) {
   const address = about.source === "live" && about.dashboards?.[kind];
-  return address ? h("p", h("a.button", { href: address + encodeURIComponent(name), target: "_blank", rel: "noreferrer" }, `Dashboard of ${name}`)) : null;
+  return address ? h("p", h("a.button", { href: address + encodeURIComponent(name), target: "_blank", rel: "noreferrer" }, `${name} dashboard`)) : null;
 }
 
 /** Changes of its host, the last one first. @param {Page} page @param {string} vm */
@@ -84,7 +84,7 @@ function waysOf({ run, time }, vm) {
     const gap = gapOf(run, row), back = row.running != null && row.running <= time, to = row.placed != null && row.placed <= time ? row.to : "…",
       took = gap?.ended != null ? gap.ended - gap.began : row.running - (row.last_seen ?? row.detected);
     found.push({ at: row.last_seen ?? row.detected, from: row.from, to, level: "error",
-      why: back ? `after a failure; ${gap ? "no answer" : "off"} for ${seconds(took)}` : row.ended != null && row.ended <= time ? row.outcome : "lost its host" + (to === "…" ? "" : ", boots there") });
+      why: back ? `after a failure; ${gap ? "unreachable" : "down"} for ${seconds(took)}` : row.ended != null && row.ended <= time ? row.outcome : "lost its host" + (to === "…" ? "" : ", booting on the new one") });
   }
   for (const row of takeoversUntil(run, time))
     if (row.vm === vm) found.push({ at: row.ended, from: row.from, to: row.to, level: row.cause === "planned" ? "info" : "warn", why: describeTakeover(row) });

@@ -55,13 +55,13 @@ function Health(page, last, alone) {
   const { run, time, can, go, trouble, state } = page, { level, summary, problems, recent_outages: recent } = healthAt(run, time),
     injected = /** @type {any[]} */ (run.about.faults ?? []).filter(({ began, ended }) => began <= time && !isOver(ended, time));
   const hadEffect = injected.some(({ began }) => recent.some(([, , ended]) => ended > began)),
-    underFault = hadEffect ? "No outage at the moment" : "No effect of the fault is measured";
-  const title = level !== "ok" ? summary : trouble && state.at == null ? "No problem when last connected" : injected.length ? underFault : summary;
+    underFault = hadEffect ? "No outage at the moment" : "The fault has had no measurable effect";
+  const title = level !== "ok" ? summary : trouble && state.at == null ? "No problems when last connected" : injected.length ? underFault : summary;
   return h("section.health", { class: level }, h("h2", title, alone && !recent.length && h("small", last
-    ? `The last outage was ${seconds(time - last.at)} ago, and took ${exact(lasted(closestToUsers(last.accounts, time)[0], time))}.`
-    : `Choose a host to see its VMs${can ? ", or to inject a fault" : ""}.`)),
+    ? `The last outage was ${seconds(time - last.at)} ago and lasted ${exact(lasted(closestToUsers(last.accounts, time)[0], time))}.`
+    : `Select a host to see its VMs${can ? " or inject a fault" : ""}.`)),
     Problems(problems.slice(1)), RecentOutages(page),
-    Rest(page), last && h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: last.key }) }, "See the last outage")));
+    Rest(page), last && h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: last.key }) }, "View last outage")));
 }
 
 /** What somebody switched off or stopped, which is no trouble. @param {Page} page */

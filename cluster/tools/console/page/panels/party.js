@@ -23,12 +23,12 @@ export function Party(page) {
   if (!party) return null;
   const { pair, site } = party, last = pair?.switchover;
   return [
-    h("section", { paint: reveal(party.id) }, h("h2", party.title, h("small", { class: party.level === "error" && "bad" }, pair && party.state !== "without power" ? party.kind : `${party.kind} · ${party.state}`)),
+    h("section", { paint: reveal(party.id) }, h("h2", party.title, h("small", { class: party.level === "error" && "bad" }, pair && party.state !== "powered off" ? party.kind : `${party.kind} · ${party.state}`)),
       Facts(
         ["Nodes", pair?.nodes.map(([node, role, disk]) => Line(`${node} ${role}`, disk && `disk: ${disk}`))],
         ["Standby", !pair && (party.role === "vrm" || party.role === "array") && run.about.host_specs && "none"],
-        ["Witness", pair && pair.no_witness.length > 0 && `does not answer ${pair.no_witness.join(", ")}`],
-        ["Last switchover", pair && (last ? Line(`${last.from} → ${last.to}`, clock(last.at_s, run.about.starts), last.planned ? "planned" : "not planned") : "none")],
+        ["Witness", pair && pair.no_witness.length > 0 && `not responding to ${pair.no_witness.join(", ")}`],
+        ["Last switchover", pair && (last ? Line(`${last.from} → ${last.to}`, clock(last.at_s, run.about.starts), last.planned ? "planned" : "unplanned") : "none")],
         ["Datastores", party.stores?.map((store) => Line(h("button.link", { onclick: () => go({ view: "storage", store }) }, store)))],
         ["Injected faults", party.faults.map((fault) => Line(fault))],
       ),
@@ -43,14 +43,14 @@ export function Party(page) {
 
 /** @param {Page} page @param {Chosen} party */
 function Faults(page, { role, target, pair, site }) {
-  const here = page.run.about.datacenter, buttons = [FailureButton(page, role, target, site || pair ? `Faults of ${called(target)}…` : undefined),
-    site && FailureButton(page, role, here, `Faults of ${here}…`), pair?.nodes.map(([node]) => FailureButton(page, `${role}_node`, node, `Faults of ${node}…`))];
+  const here = page.run.about.datacenter, buttons = [FailureButton(page, role, target, site || pair ? `Fault on ${called(target)}…` : undefined),
+    site && FailureButton(page, role, here, `Fault on ${here}…`), pair?.nodes.map(([node]) => FailureButton(page, `${role}_node`, node, `Fault on ${node}…`))];
   return buttons[0] && h("div.acts.wrap", buttons);
 }
 
 /** @param {Pair} pair @param {Chosen} party @returns {Offer[]} */
 const switchover = ({ name, active, standby }, { title }) => !active || !standby ? [] : [{ label: "Switch over", title: `Switch over: ${title}`,
-  question: `${standby} becomes active, and ${active} its standby. Nothing is lost.`, wanted: { do: "pair.switch", pair: name, active } }];
+  question: `${standby} will become active and ${active} its standby. No data will be lost.`, wanted: { do: "pair.switch", pair: name, active } }];
 
 /** What the site with the copies of a group would accept. @param {SiteGroup} group @param {Site} sites @param {string} here @returns {Offer[]} */
 function groupOffers({ name: group, state, served_by: from, copied_to: site, copied }, { answering, connected }, here) {
@@ -59,12 +59,12 @@ function groupOffers({ name: group, state, served_by: from, copied_to: site, cop
   const offer = (label, question, wanted, harm) => ({ label, question, harm, title: `${label}: ${group}`, wanted: { ...wanted, group, site } });
   const label = `Fail over to ${site}`, reached = connected && (answering.includes(from) || from !== here);
   if (state === "overtaken" && reached)
-    return [offer(`Discard changes at ${site}`, `The changes that only ${site} has are lost, and it takes copies again.`, { do: "site.discard" }, true)];
+    return [offer(`Discard changes at ${site}`, `Changes that exist only at ${site} will be lost, and replication to it will resume.`, { do: "site.discard" }, true)];
   if (copied == null && state !== "overtaken") return [];
   return [
-    reached ? offer(label, `${from} stops the VMs and sends the last changes, so that nothing is lost. Then they start at ${site}.`, { do: "site.fail-over" })
-      : offer(`Force a fail-over to ${site}`, `${from} does not answer ${site}. All changes that ${site} has no copy of are lost.`, { do: "site.fail-over", force: true }, true),
-    ...(state === "overtaken" ? [] : [offer("Test", `The copies start at ${site} in a network of their own, and are removed. Production keeps running.`, { do: "site.test" })]),
+    reached ? offer(label, `${from} will stop the VMs and send their latest changes, so no data is lost. They will then start at ${site}.`, { do: "site.fail-over" })
+      : offer(`Force failover to ${site}`, `${site} can't reach ${from}. Any changes not yet copied to ${site} will be lost.`, { do: "site.fail-over", force: true }, true),
+    ...(state === "overtaken" ? [] : [offer("Test", `The copies will start at ${site} on an isolated network, and then be removed. Production keeps running.`, { do: "site.test" })]),
   ];
 }
 

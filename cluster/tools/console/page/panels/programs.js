@@ -46,7 +46,7 @@ function ProbeItem({ name, state, failure, began }, all, figures, time) {
     since = all.findLast((row) => row.name === name && row.state !== "failing" && row.began <= time)?.ended ?? began;
   return h("div.item", { key: `probe ${name}` },
     h("b", h("i.sign", { class: SIGNS[state] }), ` Probe ${name}`),
-    h("span.push", { class: fails && "bad" }, fails && time - since >= 1 ? `failing for ${seconds(time - since)}` : state),
+    h("span.push", { class: fails && "bad" }, fails && time - since >= 1 ? `failing for ${seconds(time - since)}` : state === "answering" ? "responding" : state),
     fails && h("small", failure),
     Boolean(attempts) && h("small", [`${number((attempts ?? 0) - (answered ?? 0))} of ${number(attempts ?? 0)} failed`,
       unsent && `${number(unsent)} more not sent`, `longest gap ${seconds(gap ?? 0)}`,
@@ -61,10 +61,10 @@ export function VmProgram({ run, time }, vm) {
     lines = /** @type {LogLine[]} */ (run.about.program_lines ?? []).filter(([sampled, , of]) => of === program.vm && sampled <= time + .05).slice(-LINES);
   return h("div.program",
     h("div.item", h("b", h("i.sign", { class: SIGNS[state] }), " Program"), h("span.push", { class: missed && "bad" }, state),
-      h("small", [cause && `because ${cause}`, plural(starts, "start"), exit_code != null && `last exit with ${exit(exit_code)}`].filter(Boolean).join(" · "))),
+      h("small", [cause && `because ${cause}`, plural(starts, "start"), exit_code != null && `last exited with ${exit(exit_code)}`].filter(Boolean).join(" · "))),
     lines.length
       // The box is laid out from its end, so it stays there when lines come.
       ? h("div.log", { tabindex: 0, role: "region", "aria-label": `Log of ${vm}` }, h("ol", lines.map(([, written, , text]) =>
         h("li", h("time", clock(written, run.about.starts)), text == null ? h("span.quiet", `more lines: fusion vm logs ${program.vm}`) : h("samp", text)))))
-      : h("p.quiet", "Its log has no recent lines."));
+      : h("p.quiet", "No recent log lines."));
 }

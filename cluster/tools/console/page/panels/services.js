@@ -44,13 +44,13 @@ export function Services(page) {
   if (!all.length) return null;
   const title = all.length === 1 ? "Service" : down.length
     ? `${number(down.length)} of ${number(all.length)} services ${down.length === 1 ? "is" : "are"} down`
-    : others.length ? `${number(all.length)} services` : `${all.length === 2 ? "Both" : `All ${number(all.length)}`} services answer`;
+    : others.length ? `${number(all.length)} services` : `${all.length === 2 ? "Both" : `All ${number(all.length)}`} services are up`;
   return h("section", h("h2", title),
     h("div.list", shown.map(({ name, state, since, reason, silent: recorded, cut_off: cutOff = [], leaders = [] }) => {
       const silent = withPresentHosts(page, recorded), [[vm = leaders[0]?.[1] ?? "", host = ""] = []] = silent;
       return h("button.item", { key: name, title: name, onclick: () => vm && go({ vm, host: host || null }) },
         h("b", h("i.sign", { class: SIGNS[state] }), ` ${name}`), h("span.push", { class: down.some((each) => each.name === name) && "bad" }, state === "up" ? "up" : `${state} for ${exact(Math.max(0, time - since))}`),
-        reason && h("small", `${state === "degraded" ? "wants" : "needs"} ${groupInWords(reason)}${silent.length ? `; no answer from ${sentence(silent)}` : ""}`),
+        reason && h("small", `${state === "degraded" ? "wants" : "needs"} ${groupInWords(reason)}${silent.length ? `; no response from ${sentence(silent)}` : ""}`),
         cutOff.length > 0 && h("small", explainLinks(withPresentHosts(page, cutOff.map((member) => [member, ""])), state)),
         leaders.some(([, leader]) => !cutOff.includes(leader)) && state !== "unknown" && h("small", `${leaders.length === 1 ? "leader" : "leaders"}: ${leaders.map(([, leader]) => leader).join(", ")}`),
         hasTotals(name) && h("small", againstObjective(run, name, totals(name, time), time)));

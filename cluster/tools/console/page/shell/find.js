@@ -32,7 +32,7 @@ function specEntries(specs) {
   ofSpecs.set(specs, found = []);
   for (const row of specs) {
     const more = { vm: row.name, row };
-    found.push(entry(row.id, `identity of ${row.name}`, more));
+    found.push(entry(row.id, `ID of ${row.name}`, more));
     for (const [, mac, addresses] of row.cards) for (const address of [...addresses, mac]) found.push(entry(address, `address of ${row.name}`, more));
   }
   return found;
@@ -130,12 +130,12 @@ export function Find(page) {
       onkeydown: press, oninput: (/** @type {any} */ event) => go({ find: event.target.value || null, found: null }) }),
     h("kbd", { "aria-hidden": "true" }, "/"),
     text
-      && h("div.found", { id: "found", role: "listbox", "aria-label": "Found" },
+      && h("div.found", { id: "found", role: "listbox", "aria-label": "Search results" },
         shown.map((entry, i) =>
           h("button", { id: `found-${i}`, role: "option", tabindex: -1, class: i === chosen && "on",
             "aria-selected": String(i === chosen), onclick: () => show(entry) }, h("span", entry.name),
             h("span.quiet", entry.kind))
         ),
         found.length > SHOWN && h("p.quiet", `${number(found.length - SHOWN)} more; keep typing`),
-        !found.length && h("p.quiet", "Nothing has that name or address.")));
+        !found.length && h("p.quiet", "No matching name or address.")));
 }

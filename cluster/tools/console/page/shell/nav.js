@@ -17,6 +17,6 @@ export function Nav(page) {
           document.getElementById("page")?.scrollTo(0, 0); // on phones, all views share it
         } },
         h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: path })), name,
-        view === "alarms" && open > 0 && h("em", { title: "active alarms that are not acknowledged" }, open))
+        view === "alarms" && open > 0 && h("em", { title: "unacknowledged active alarms" }, open))
     ));
 }

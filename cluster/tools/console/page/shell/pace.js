@@ -16,10 +16,10 @@ export function Pace(page) {
     const speed = Number(/** @type {HTMLSelectElement} */ (event.target).value);
     order({ do: "time.speed", speed }, `Set the speed to ${speed}`);
   };
-  return h("div.pace", { role: "group", "aria-label": "Time of the datacenter" },
-    h("button.button", { title: "Stops the time of all hosts and VMs, or lets it go on",
+  return h("div.pace", { role: "group", "aria-label": "Datacenter time" },
+    h("button.button", { title: "Pause or resume time for all hosts and VMs",
       onclick: time.paused ? resume : () => order({ do: "time.pause" }, "Pause the datacenter") },
       time.paused ? "Resume" : "Pause"),
-    h("select", { key: time.speed, "aria-label": "Speed of the datacenter", title: "Emulated seconds per second", onchange: choose },
+    h("select", { key: time.speed, "aria-label": "Datacenter speed", title: "Emulated seconds per second", onchange: choose },
       speeds.map((speed) => h("option", { value: speed, selected: speed === time.speed }, `speed ${speed}`))));
 }

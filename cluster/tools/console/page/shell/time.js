@@ -3,7 +3,7 @@
 /** @import { Run } from "../run.js" */
 import { pairsAt } from "../fault_tolerance.js";
 import { clock, plural } from "../format.js";
-import { BOOTS, FROZEN, GONE, LOST, MOVES, STATES, UNREACHABLE, WAITS } from "../run.js";
+import { BOOTS, FROZEN, GONE, LOST, MOVES, STATE_SIGNS, STATES, UNREACHABLE, WAITS } from "../run.js";
 import { drawStrip, timeAt } from "../strip.js";
 import { h } from "../ui.js";
 import { strips } from "../views/runs.js";
@@ -24,8 +24,8 @@ export function Time({ run, other, frame, time, state, go }, playback) {
     else if (!event.buttons) return;
     playback.seek(timeAt(run, strip, event.offsetX));
   };
-  /** @param {string} name */
-  const sign = (name) => h("span", h("i.sign", { class: name }), name);
+  /** @param {number} look */
+  const sign = (look) => h("span", h("i.sign", { class: STATE_SIGNS[look] }), STATES[look]);
   const map = state.view === "map" || (state.view === "runs" && other != null), runs = playback.runs, now = clock(time, run.about.starts);
   /** @type {[Run, { title?: string, ceiling?: number, branched?: number }][]} */
   const [above, below] = other && state.view === "runs" ? strips(run, other) : [[run, {}]];
@@ -45,13 +45,13 @@ export function Time({ run, other, frame, time, state, go }, playback) {
         )),
       state.at != null
         && h("button.button", { onclick: () => playback.stop(null) }, run.live ? "Now" : "End"),
-      h("div.key", map ? h("span", h("i.ramp"), "load of a VM") : "VMs that do not run:",
-        STATES.filter((_, look) => (map ? look > 0 && look !== GONE && (look <= MOVES || (look === UNREACHABLE ? frame.unreachable : frame.count[look])) : OUT.includes(look))).map(sign),
+      h("div.key", map ? h("span", h("i.ramp"), "VM load") : "VMs not running:",
+        [...STATES.keys()].filter((look) => (map ? look > 0 && look !== GONE && (look <= MOVES || (look === UNREACHABLE ? frame.unreachable : frame.count[look])) : OUT.includes(look))).map(sign),
         map && pairsAt(run, time).some(({ standby }) => standby) && h("span", h("i.sign.standby"), "FT standby"))),
     h("div.strip",
       h("canvas", { role: "slider", tabindex: 0, "aria-label": "Time", "aria-valuemin": Math.floor(run.first),
         "aria-valuemax": Math.ceil(run.last), "aria-valuenow": Math.round(time),
-        "aria-valuetext": `${now}, ${plural(frame.count[LOST], "VM")} silent`, onpointerdown: seek, onpointermove: seek,
+        "aria-valuetext": `${now}, ${plural(frame.count[LOST], "VM")} not responding`, onpointerdown: seek, onpointermove: seek,
         paint: (/** @type {HTMLCanvasElement} */ canvas) => drawStrip(canvas, run, time, above[1]) }),
       below
         && h("canvas.second", { onpointerdown: seek, onpointermove: seek,

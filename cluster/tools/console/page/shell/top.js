@@ -13,14 +13,14 @@ import { Pace } from "./pace.js";
 export function Top(page) {
   const { run, go } = page, { about } = run, other = isLight() ? "dark" : "light";
   return h("header", h("h1", { title: about.datacenter }, about.datacenter),
-    about.platform && h("span.platform", { title: `HA has the timers of ${about.platform}` }, about.platform), When(page), Pace(page),
+    about.platform && h("span.platform", { title: `HA uses ${about.platform} timers` }, about.platform), When(page), Pace(page),
     h("div.figures", Hosts(page), Vms(page), Services(page)),
     Find(page), NewVmButton(page),
     run.live && h("button.theme", { "aria-label": "User and login", title: "User and login",
       onclick: () => location.assign(`login.html${location.hash}`) },
       h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: "M12 4a4 4 0 1 0 0 8a4 4 0 1 0 0-8z" }),
         h("path.line", { d: "M4 21c0-8 16-8 16 0" }))),
-    h("button.theme", { "aria-label": `Use ${other} colours`, title: `Use ${other} colours`,
+    h("button.theme", { "aria-label": `Switch to ${other} theme`, title: `Switch to ${other} theme`,
       onclick: () => {
         switchTheme();
         go({ theme: null });
@@ -48,9 +48,9 @@ function Hosts(page) {
 function Vms(page) {
   const { run: { about }, frame: { count, unreachable = 0 }, time } = page, resting = count[OFF] + count[PAUSED] + count[HIBERNATED],
     all = working(count) + struck(count) + resting;
-  if (isUnknown(page)) return Figure("VMs", null, all, unreachable > 0 && `${number(unreachable)} with no answer`);
+  if (isUnknown(page)) return Figure("VMs", null, all, unreachable > 0 && `${number(unreachable)} unreachable`);
   const launches = about.launch_end == null || time < about.launch_end,
-    troubles = Object.entries({ silent: count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], down: count[ABANDONED], "with no answer": unreachable }).filter(([, n]) => n);
+    troubles = Object.entries({ "not responding": count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], down: count[ABANDONED], unreachable }).filter(([, n]) => n);
   return Figure("VMs", working(count) - unreachable, all, !launches && troubles.length > 0 && `${number(struck(count) + unreachable)} ${troubles.length > 1 ? "affected" : troubles[0][0]}`,
     count[ELSEWHERE] > 0 ? `${number(count[ELSEWHERE])} at ${about.other_site || "the other site"}` : resting ? `${number(resting)} ${resting === count[OFF] ? "stopped" : "not in use"}` : "");
 }

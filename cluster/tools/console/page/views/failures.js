@@ -47,8 +47,8 @@ export function main(page) {
   if (!shown) {
     const { level, summary } = healthAt(run, time);
     return level === "ok"
-      ? nothing("No outage so far", run.live ? "Choose a host on the map to inject a fault. Every outage appears here, second by second." : "Users have had no outage up to this second.")
-      : nothing(summary, "No outage of users is measured up to this second.");
+      ? nothing("No outages so far", run.live ? "Select a host on the map to inject a fault. Outages appear here, second by second." : "Users have seen no outages up to this point.")
+      : nothing(summary, "No user-facing outage has been measured up to this point.");
   }
   const { down, outage, accounts } = shown, [worst] = closestToUsers(accounts, time);
   const lead = down.length
@@ -92,7 +92,7 @@ function Lanes(page, shown) {
       h("div.lane", ticks(span).map((s) => h("small", { style: `left:${share(outage.at + s)}%` }, `${s}`)))),
     services.length > 0 && h("h3", "Services"), services.slice(0, state.all ? Infinity : SERVICES).map(Line),
     gaps.length > 0 && Clients(page, shown, lane),
-    vms.length > 0 && h("h3", vms.length > 1 ? "VMs, the slowest first" : "VM"), vms.slice(0, state.all ? Infinity : MOST).map(Line),
+    vms.length > 0 && h("h3", vms.length > 1 ? "VMs, slowest first" : "VM"), vms.slice(0, state.all ? Infinity : MOST).map(Line),
     (vms.length > MOST || services.length > SERVICES)
       && h("button.button", { onclick: () => go({ all: state.all ? null : "yes" }) }, state.all ? "Show fewer" : `Show all ${number(services.length + vms.length)}`),
     h("div.key", Object.entries(SIGNS).map(([sign, words]) => h("span", h(`i.sign.${sign}`), words))));
@@ -105,7 +105,7 @@ function Clients({ run, time }, { gaps, first, span }, lane) {
   for (const [vm] of run.about.clients) watched.set(serviceOf(vm), (watched.get(serviceOf(vm)) ?? 0) + 1);
   const hit = [...Map.groupBy(gaps, ([vm]) => serviceOf(vm))].sort(([, a], [, b]) => b.length - a.length),
     bars = Math.min(BARS, Math.ceil(span)), step = span / bars;
-  return [h("h3", "Clients without an answer"), hit.slice(0, SERVICES).map(([name, own]) => {
+  return [h("h3", "Clients getting no response"), hit.slice(0, SERVICES).map(([name, own]) => {
     const all = watched.get(name) ?? 1, clients = new Set(own.map(([, gap]) => gap.client)).size;
     const heights = Array.from({ length: bars }, (_, i) => {
       const from = first + i * step;
@@ -133,11 +133,11 @@ export function side(page) {
   const isHidden = down.length > 0 && !accounts.includes(down[0][0]), account = chosen ?? (isHidden && closestToUsers(accounts, time)[0]);
   return [
     account && h("section", h("h2", "Where the time went"), Bar(account, time),
-      chosen && h("div.acts", h("button.button", { onclick: () => go({ view: "map" }) }, "Show it on the map"))),
+      chosen && h("div.acts", h("button.button", { onclick: () => go({ view: "map" }) }, "Show on map"))),
     Hosts(failovers, time),
     Takeovers(page),
     h("section", h("h2", "Failures so far"), Failures(page, begun.slice(-FAILURES), outage),
-      begun.length > FAILURES && h("p.quiet", `${begun.length - FAILURES} before that`)),
+      begun.length > FAILURES && h("p.quiet", `${begun.length - FAILURES} earlier`)),
   ];
 }
 
@@ -145,7 +145,7 @@ export function side(page) {
 function Hosts(failovers, time) {
   const placed = failovers.filter((row) => row.to && row.placed != null && row.placed <= time),
     taken = [...Map.groupBy(placed, (row) => row.to)].sort(([, a], [, b]) => b.length - a.length);
-  return taken.length > 0 && h("section", h("h2", "New hosts", h("small", `${plural(taken.length, "host")} took ${plural(placed.length, "VM")}`)),
+  return taken.length > 0 && h("section", h("h2", "New hosts", h("small", `${plural(taken.length, "host")} received ${plural(placed.length, "VM")}`)),
     h("div.rows.gaps", taken.slice(0, 8).map(([host, all]) => [h("span", { title: host }, short(host)), h("b", number(all.length)),
       h("em", all.length === 1 ? short(all[0].vm, 9) : "")])), taken.length > 8 && h("p.quiet", `and ${taken.length - 8} more`));
 }

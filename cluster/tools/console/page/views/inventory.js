@@ -7,7 +7,7 @@ import { bytes, clock, percent } from "../format.js";
 import { addressesOf, haOf, hostSpec, memoryUsed, presentAt, vmSpec } from "../inventory.js";
 import { NewVmButton } from "../menu.js";
 import { Host, Vm } from "../panels/host.js";
-import { ABSENT, byHost, GONE, HOST_STATES, isDown, reports, STATES } from "../run.js";
+import { ABSENT, byHost, GONE, HOST_STATES, isDown, reports, STATE_SIGNS, STATES } from "../run.js";
 import { Table } from "../table.js";
 import { h } from "../ui.js";
 
@@ -38,12 +38,12 @@ function vms({ run, frame, time, state, go }) {
     figures("vcpus", "vCPUs", (row) => spec(row)?.vcpus, String, true),
     figures("memory", "Memory", (row) => spec(row)?.memory, bytes),
     { id: "address", title: "Address", minor: true, value: (row) => spec(row)?.cards[0]?.[2][0], cell: (row) => addressesOf(spec(row)).join(", ") },
-    { id: "id", title: "Identity", minor: true, value: (row) => spec(row)?.id },
+    { id: "id", title: "ID", minor: true, value: (row) => spec(row)?.id },
   ];
   return { what: "VM", rows, usual: "name",
     columns: [
       { id: "name", title: "Name", value: (row) => about.vms[row] },
-      { id: "state", title: "State", value: look, cell: (row) => [h("i.sign", { class: look(row) }), look(row)] },
+      { id: "state", title: "State", value: look, cell: (row) => [h("i.sign", { class: STATE_SIGNS[frame.vmState[row]] }), look(row)] },
       { id: "host", title: "Host", value: host },
       ...(about.vm_specs ? placed : []),
       figures("cpu", "CPU", (row) => frame.vmLoad[row] / 255, percent),
@@ -114,7 +114,7 @@ function HaHint({ run, time }, list) {
   const hasVm = list === "vms" && run.live && presentAt(/** @type {import("../rows.js").VmSpec[] | undefined} */ (run.about.vm_specs), time).some((spec) => haOf(run, spec) === "off");
   return [
     clusters.length > 0 && h("p.hint", `HA is off in ${clusters.length > 1 ? "clusters" : "cluster"} ${clusters.join(", ")}. To turn it on, set this cluster key in the datacenter file and launch again:`, h("code", "ha: true")),
-    hasVm && h("p.hint", "To turn HA on for a VM that has it off:", h("code", "fusion vm set NAME --ha")),
+    hasVm && h("p.hint", "To turn HA on for a VM:", h("code", "fusion vm set NAME --ha")),
   ];
 }
 
@@ -127,7 +127,7 @@ export function main(page) {
       NewVmButton(page)]),
     shown !== "events" && HaHint(page, shown),
     shown !== "events" && !run.about.host_specs && !run.live && h("p.quiet", "This run was recorded without sizes and addresses."),
-    shown === "vms" && run.about.vm_specs && !run.about.ha_off && h("p.quiet", "This run was recorded without the HA settings of clusters; the column has those of the VMs."));
+    shown === "vms" && run.about.vm_specs && !run.about.ha_off && h("p.quiet", "This run was recorded without cluster HA settings, so the column shows only each VM's own setting."));
 }
 
 /** @param {Page} page */

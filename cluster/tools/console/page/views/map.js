@@ -26,7 +26,7 @@ const MANY = 12;
 export function main(page) {
   const { run, index, frame, host, state, go } = page, { about } = run, vm = state.vm ? rowOf(page, state.vm) : -1, [over, x, y, below] = state.tip?.split(",").map(Number) ?? [-1];
   if (!about.hosts.length)
-    return nothing("No hosts yet", "A datacenter begins with a file that names its hosts and VMs.", "fusion up my-datacenter.yaml");
+    return nothing("No hosts yet", "Launch a datacenter from a file that defines its hosts and VMs.", "fusion up my-datacenter.yaml");
   /** @param {PointerEvent} event */
   const tip = (event) => {
     const at = hostAt(event.target, event.offsetX, event.offsetY);

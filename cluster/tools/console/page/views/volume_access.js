@@ -18,7 +18,7 @@ const present = (rows, time) => (rows ?? []).filter((row) => row.began <= time &
 const more = (rows) => rows.length > MOST && h("p.quiet", `${number(rows.length - MOST)} more`);
 
 /** @param {string[] | null} holders */
-const held = (holders) => (!holders ? "" : holders.length > 1 ? `reserved for ${holders.length} VMs` : holders.length ? `${holders[0]} holds it` : "not reserved");
+const held = (holders) => (!holders ? "" : holders.length > 1 ? `reserved for ${holders.length} VMs` : holders.length ? `reserved by ${holders[0]}` : "not reserved");
 
 /** @param {Page} page */
 export function Shares({ run, time }) {
@@ -34,7 +34,7 @@ export function Shares({ run, time }) {
 function limitText([kind, most]) {
   const [way] = kind.split("_");
   if (kind.endsWith("iops")) return `${number(most)} ${way === "total" ? "operations" : `${way}s`}/s`;
-  return `${bytes(most)}/s ${{ read: "read", write: "written" }[way] ?? "in all"}`;
+  return `${bytes(most)}/s ${{ read: "read", write: "written" }[way] ?? "in total"}`;
 }
 
 /** @param {Page} page @param {string} store */
@@ -44,6 +44,6 @@ export function Limits({ run, time }, store) {
   return limited.length > 0 && h("section", h("h2", `${plural(limited.length, "volume")} with limits`, h("small", `on ${store}`)),
     h("div.list", limited.slice(0, MOST).map((one) =>
       h("div.item", h("b", short(one.name || one.volume, 22)), h("span.push", short(one.vms.join(", "), 22)),
-        h("small", `at most ${Object.entries(one.limits).map(limitText).join(", ")}${one.vms.length > 1 ? ", for each VM" : ""}`)))),
+        h("small", `at most ${Object.entries(one.limits).map(limitText).join(", ")}${one.vms.length > 1 ? " per VM" : ""}`)))),
     more(limited));
 }
