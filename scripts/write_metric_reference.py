@@ -22,20 +22,20 @@ _HEAD = """\
 
 # Metrics
 
-These are all Prometheus metrics of a datacenter. Every process serves its own at `/metrics`;
-[Prometheus and Grafana](../guides/observability.md) says how to scrape them.
+This page lists all of a datacenter's Prometheus metrics. Each process serves its own at
+`/metrics`; [Prometheus and Grafana](../guides/observability.md) explains how to scrape them.
 
-- **Names** begin with `fusion_`, and those of counters end in `_total`. Units are base units,
+- **Names** start with `fusion_`, and counters end in `_total`. Units are base units,
   except that CPU capacity is in MHz, as in FusionCompute.
 - **Labels.** Every metric has `datacenter`, which the tables leave out, and Prometheus adds `role`
-  and `process`. `vm` is the identity of a VM (`i-00000001`), and `vm_name` its name.
-- **Times** are *emulated* seconds, while Prometheus computes rates per second of the wall clock.
+  and `process`. `vm` is the VM's ID (`i-00000001`), and `vm_name` is its name.
+- **Times** are *emulated* seconds, while Prometheus computes rates per wall-clock second.
   For a rate per emulated second, divide by the recorded `datacenter:fusion_clock:rate`. Panels that
   do so have a gap while time is paused.
-- **A dead host has no metrics**, because its agent serves them. The VRM serves what must stay
-  visible then.
+- **A dead host has no metrics**, because its agent serves them. The VRM serves those that must
+  stay visible.
 - **A collector that fails** loses only its own metrics. Its process logs the error once, as
-  `a collector of metrics has failed`.
+  `a metric collector failed`.
 """
 
 #: Title, pattern of names and introduction of each section. The last pattern that matches counts.
@@ -43,8 +43,8 @@ _SECTIONS = (
     (
         "Hosts",
         "host_",
-        "Agents serve these. `fusion_host_power_watts` needs a "
-        "[power curve](datacenter-file.md#hosts), and `fusion_host_memory_saved_bytes` is about "
+        "Agents serve these. `fusion_host_power_watts` needs a [power "
+        "curve](datacenter-file.md#hosts), and `fusion_host_memory_saved_bytes` applies to "
         "[linked clones](../features/clones.md).",
     ),
     (
@@ -56,18 +56,17 @@ _SECTIONS = (
     (
         "The VRM",
         "vrm_",
-        "The VRM serves these, also about hosts that are dead. See also "
-        "[alarms](../guides/alarms.md), [black boxes](../guides/black-box.md), "
-        "[policies](../guides/policies.md), [GPUs](../features/gpus.md) and "
-        "[hot plug](../features/hot-plug.md).",
+        "The VRM serves these, even for dead hosts. See also [alarms](../guides/alarms.md), "
+        "[black boxes](../guides/black-box.md), [policies](../guides/policies.md), "
+        "[GPUs](../features/gpus.md) and [hot plug](../features/hot-plug.md).",
     ),
-    ("Agents", "agent_", "An agent is the process that runs one or several hosts."),
+    ("Agents", "agent_", "An agent is the process that runs one or more hosts."),
     (
         "Services and clients",
         "service_|client_|guest_cluster_",
-        "The VRM serves the metrics of [services](../features/services.md) and "
-        "[guest clusters](../features/guest-clusters.md). The gateway serves those of clients, in "
-        "which `vm` is the name of the VM.",
+        "The VRM serves the metrics for [services](../features/services.md) and [guest "
+        "clusters](../features/guest-clusters.md). The gateway serves the client metrics, where "
+        "`vm` is the VM's name.",
     ),
     (
         "Memory overcommit",
@@ -83,14 +82,14 @@ _SECTIONS = (
     (
         "Migrations",
         "(vrm_)?migration",
-        "The VRM and the agents serve these, about [live migrations](../features/migration.md).",
+        "The VRM and the agents serve these for [live migrations](../features/migration.md).",
     ),
     (
-        "Balancing and power management",
+        "DRS and power management",
         "vrm_(balancing|power|recommendations)",
-        "The VRM serves these for clusters with [DRS](../features/balancing.md) or DPM. "
-        "Loads are shares, by the criterion that the cluster balances. Counters begin at 0 with "
-        "each start of the VRM.",
+        "The VRM serves these for clusters with [DRS](../features/balancing.md) or DPM. Loads are "
+        "ratios, measured by the cluster's DRS criterion. Counters reset to 0 whenever the VRM "
+        "starts.",
     ),
     (
         "Fault tolerance",
@@ -100,9 +99,8 @@ _SECTIONS = (
     (
         "Arrays and datastores",
         "array_|datastore_",
-        "Arrays serve these, about [datastores](../features/datastores.md), "
-        "[disk load](../features/disk-load.md) and "
-        "[shared volumes](../features/shared-volumes.md).",
+        "Arrays serve these for [datastores](../features/datastores.md), [disk "
+        "load](../features/disk-load.md) and [shared volumes](../features/shared-volumes.md).",
     ),
     (
         "Disks on hosts",
@@ -112,21 +110,21 @@ _SECTIONS = (
     (
         "Volumes and snapshots",
         "(vrm_)?snapshot|vrm_(volume|shared|evacuation|free_device|closed|vms_without_swap)",
-        "The VRM and the agents serve these, about [volumes](../features/volumes.md), their "
-        "[moves](../features/volume-moves.md), and [snapshots](../features/snapshots.md).",
+        "The VRM and the agents serve these for [volumes](../features/volumes.md), [volume "
+        "moves](../features/volume-moves.md) and [snapshots](../features/snapshots.md).",
     ),
     (
         "Network",
         "port_|uplink_|host_(dom0|network)",
-        "Agents serve these with a [distributed switch](../features/network.md). The counters of "
-        "a port move with its VM to the next host. A process with more than 1,024 ports reports "
-        "their traffic at every fifth heartbeat.",
+        "Agents serve these if there is a [distributed switch](../features/network.md). A port's "
+        "counters follow its VM to the next host. A process with more than 1,024 ports reports "
+        "their traffic on every fifth heartbeat.",
     ),
     (
         "Standby nodes",
         "(vrm_)?node_",
         "Both nodes of a [VRM](../features/vrm-pair.md) or an [array](../features/array-pairs.md) "
-        "with a standby serve these. `pair` is `vrm`, or the name of the array.",
+        "with a standby serve these. `pair` is `vrm` or the array's name.",
     ),
     (
         "Two sites",
@@ -136,51 +134,52 @@ _SECTIONS = (
     (
         "Outages",
         "outage_",
-        "The launcher serves these sums of the [accounts](../guides/outages.md). `kind` is "
-        "`service` or `vm`. Only VMs have a `cluster`.",
+        "The launcher serves these totals from the [outage breakdowns](../guides/outages.md). "
+        "`kind` is `service` or `vm`. Only VMs have a `cluster`.",
     ),
     (
         "Faults, time and real programs",
         "experiment_|fault_|time_|program_|probe_",
-        "The launcher serves these, and no fault affects it. See also [time](../guides/time.md) "
-        "and [real programs](../guides/programs.md).",
+        "The launcher serves these, and faults never affect it. See also "
+        "[time](../guides/time.md) and [real programs](../guides/programs.md).",
     ),
 )
 
 #: Additions to help texts, mostly the values of labels.
 NOTES = {
-    "fusion_outage_last_down_seconds": "While the outage lasts, this is the present time",
+    "fusion_outage_last_down_seconds": "During the outage, this is the current time",
     "fusion_service_up": "From 0 to 1",
     "fusion_vrm_host_gpus": "`use` is `passthrough` or `shared`",
     "fusion_vrm_balancing_plans_total": "`result` is `recommends`, `balanced`, `no-move-helps`, "
-    "or `ignores-loads` where the level demands no balance",
+    "or `ignores-loads` if the DRS level doesn't call for balancing",
     "fusion_vrm_recommendations_ended_total": "`outcome` is `done`, `failed` or `expired`",
     "fusion_vrm_balancing_moves_total": "`reason` is `rule`, `room`, `overload`, `balance`, "
-    "`underload`, or `agent` for the agent of a policy",
-    "fusion_vrm_power_switches_total": "`reason` is `underload` for switching off. For switching "
+    "`underload`, or `agent` for a policy's agent",
+    "fusion_vrm_power_switches_total": "`reason` is `underload` for powering off. For powering "
     "on, it is `demand` (expected load), `room` (VMs without a host), `rule` or `quorum`. For "
     "both, it can be `agent`",
     "fusion_datastore_guest_wanted_iops": "`kind` is `read` or `write`",
-    "fusion_array_guest_wait_seconds": "The queue model gives this time",
-    "fusion_vrm_vm_restarted_seconds": "It was lost on `source`, and restarted on `host`",
+    "fusion_array_guest_wait_seconds": "Calculated by the queue model",
+    "fusion_vrm_vm_restarted_seconds": "The VM was lost on `source` and restarted on `host`",
     "fusion_port_refused_requests_total": "`reason` is `security-rule`, `port-down` or "
-    "`other-vlan`. Series of further reasons and network cards appear when needed, with 0 in "
-    "their first scrape",
+    "`other-vlan`. Series for other reasons and NICs appear when needed, and are 0 in their first "
+    "scrape",
     "fusion_uplink_up": "It is also 0 while its physical switch is down",
-    "fusion_host_dom0_demand_cores": "That is switching, I/O and compression",
+    "fusion_host_dom0_demand_cores": "This covers switching, I/O and compression",
     "fusion_node_state": "`state` is `paired`, `alone` or `arming` on the active node, and "
     "`standby` or `joining` on the other",
-    "fusion_vrm_node_role": "Targets have a label `role` of their own, so Prometheus renames this "
-    'one: query `fusion_vrm_node_role{exported_role="paired"}`',
-    "fusion_node_takeovers_total": "`kind` is `planned` or `unplanned`. Both nodes count the same",
-    "fusion_node_witness_away": "That is after two unanswered questions; there is one each lease",
+    "fusion_vrm_node_role": "Targets have their own `role` label, so Prometheus renames this one: "
+    'query `fusion_vrm_node_role{exported_role="paired"}`',
+    "fusion_node_takeovers_total": "`kind` is `planned` or `unplanned`. Both nodes report the "
+    "same count",
+    "fusion_node_witness_away": "This takes two missed checks; there is one check per lease period",
     "fusion_site_copy_age_seconds": "Absent before the first copy",
     "fusion_site_group_role": "`state` is `serving`, `following`, `asking`, `releasing` or "
     "`overtaken`",
-    "fusion_experiment_running": "1 for an experiment. Faults by hand are counted by kind, as "
+    "fusion_experiment_running": "1 for an experiment. Manual faults are counted by kind, as "
     '`{experiment="host_hang by hand"}`',
-    "fusion_fault_active": "One series for each target; those of the last ten healed faults stay. "
-    "`part` is `host`, `vm`, `array`, `link`, `port`, `site` and so on",
+    "fusion_fault_active": "One series per target; series for the last ten healed faults are "
+    "kept. `part` is `host`, `vm`, `array`, `link`, `port`, `site` and so on",
     "fusion_time_waited_seconds_total": "`cause` is `paused`, `behind`, `stalled`, `starting` or "
     "`disk`",
     "fusion_probe_attempts_total": "`outcome` is `answered` or `failed`",

@@ -144,5 +144,5 @@ def _column(figures: bytes, instants: int, row: int, count: int) -> bytes:
         return b""
     hosts, rest = divmod(len(figures), instants * FIGURE_BYTES)
     if rest or row >= hosts:
-        raise InvalidInput("the black box is damaged (it lacks loads)")
+        raise InvalidInput("the black box is damaged (load data is missing)")
     return memoryview(figures).cast("I")[row::hosts][:count].tobytes()

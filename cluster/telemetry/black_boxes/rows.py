@@ -140,8 +140,8 @@ def _events(journal: Journal) -> Iterator[Document]:
         yield _event(one.at_s, one.kind, one.message, one.traceback)
     for pause in journal.pauses:
         lasted = f"{pause.until_s - pause.from_s:.1f} s"
-        yield _event(pause.from_s, "hang.begins", f"the host stops running for {lasted}")
-        yield _event(pause.until_s, "hang.ends", f"the host runs again after {lasted}")
+        yield _event(pause.from_s, "hang.begins", f"the host stopped running for {lasted}")
+        yield _event(pause.until_s, "hang.ends", f"the host resumed after {lasted}")
     for before, after in zip(journal.hosts, journal.hosts[1:], strict=False):
         if after.at_s >= journal.from_s:
             old, new = _states(before), _states(after)

@@ -43,7 +43,7 @@ def read_file(file: Path, hosts: Collection[str] | None = None) -> ReadBlackBoxe
         found.missing.append(f"{name} cannot be read: {getattr(error, 'strerror', error)}")
     else:
         if torn and found.copies:
-            found.missing.append(f"{name} has a torn write, which is left out")
+            found.missing.append(f"{name} has a torn write, which was skipped")
     return found
 
 

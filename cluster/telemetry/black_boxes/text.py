@@ -20,10 +20,10 @@ def _lines(box: Document) -> Iterator[str]:
     if rows:
         yield f"{title}: {box['from_s']:.1f} s to {box['until_s']:.1f} s, {_source(box)}"
     else:
-        yield f"{title}: no party had a copy"
+        yield f"{title}: no component had a copy"
     if loss := box["loss"]:
         numbers = ", ".join(map(str, loss["failovers"])) or "none"
-        yield f"Lost ({loss['cause']}), as found at {loss['found_s']:.1f} s; failovers: {numbers}"
+        yield f"Lost ({loss['cause']}), detected at {loss['found_s']:.1f} s; failovers: {numbers}"
     if not rows:
         return
     arrays = [*rows[-1]["array_ages_s"]]
@@ -34,10 +34,12 @@ def _lines(box: Document) -> Iterator[str]:
     for row, line in zip(rows, lines, strict=True):
         yield line
         yield from _event_lines(row["events"])
-    yield "The column of each party shows the time since its last answer."
+    yield "Each component's column shows the time since its last response."
     if vms := rows[-1]["vms"]:
         yield ""
-        yield from _aligned([["VM", "NAME", "STATE", "EPOCH", "LEASES END"], *map(_vm_cells, vms)])
+        yield from _aligned(
+            [["VM", "NAME", "STATE", "EPOCH", "LEASES EXPIRE"], *map(_vm_cells, vms)]
+        )
 
 
 def _source(box: Document) -> str:
@@ -59,7 +61,7 @@ def _cells(row: Document) -> list[str]:
         _seconds(row["at_s"]),
         *(f"{100 * mhz / capacity_mhz:.0f} %" if capacity_mhz else "-" for mhz in shares),
         f"{row['memory_used_bytes'] / GIB:.1f} GiB",
-        "ended" if left_s is not None and left_s <= 0 else _seconds(left_s),
+        "expired" if left_s is not None and left_s <= 0 else _seconds(left_s),
         *map(_seconds, (row["vrm_age_s"], *row["array_ages_s"].values(), row["peer_age_s"])),
         ", ".join(f"{count} {state}" for state, count in states.items()) or "none",
     ]

@@ -86,7 +86,7 @@ class Recoveries:
             return why
         restarted = (each for each in self.failovers if each.outcome == RUNNING)
         missing = (each.vm_name for each in restarted if not self._outages(each))
-        return next((f"it lacks the outage of {vm}" for vm in missing), "")
+        return next((f"the outage of {vm} is missing" for vm in missing), "")
 
     def lost_vms(self) -> list[LostVm]:
         """Return the VMs that are down at the end, and wait for a failover that has not begun."""

@@ -29,10 +29,10 @@ class NodeView:
 
 
 _FIGURES: tuple[tuple[str, str, Callable[[NodeView], float]], ...] = (
-    ("fusion_node_term", "Term of the pair, as stored by the node", lambda it: it.term),
+    ("fusion_node_term", "The pair's term, as stored by this node", lambda it: it.term),
     (
         "fusion_node_lag_records",
-        "Transactions that the standby of the node has yet to store",
+        "Transactions that the node's standby has yet to store",
         lambda it: it.missing,
     ),
     (
@@ -42,27 +42,27 @@ _FIGURES: tuple[tuple[str, str, Callable[[NodeView], float]], ...] = (
     ),
     (
         "fusion_node_gate_waiting",
-        "Answers and commands that wait for the standby or the witness now",
+        "Responses and commands currently waiting for the standby or the witness",
         lambda it: it.waiting,
     ),
     (
         "fusion_node_gate_waits_total",
-        "Answers and commands that have waited for the standby or the witness",
+        "Responses and commands that have waited for the standby or the witness",
         lambda it: it.waits,
     ),
     (
         "fusion_node_gate_wait_seconds_total",
-        "Time for which they have waited (emulated seconds)",
+        "Total time spent waiting for the standby or the witness (emulated seconds)",
         lambda it: it.waited_s,
     ),
     (
         "fusion_node_disk_failed",
-        "1 if the last write of the node to its disk failed",
+        "1 if the node's last disk write failed",
         lambda it: it.disk_failed,
     ),
     (
         "fusion_node_witness_away",
-        "1 while the witness does not answer the node",
+        "1 while the witness is not responding to the node",
         lambda it: it.witness_away,
     ),
 )
@@ -78,25 +78,25 @@ class NodeMetrics(Collector):
     def collect(self) -> Iterator[Metric]:
         view, labels = self._view(), self._labels
         roles = {role.value: role is view.role for role in PairRole}
-        text = "1 for the present role of a node of"
+        text = "1 for the current role of"
         # Targets of Prometheus have a label "role" of their own.
-        yield _family("fusion_node_state", f"{text} the VRM or of an array", labels, "state", roles)
+        yield _family("fusion_node_state", f"{text} a VRM or array node", labels, "state", roles)
         if labels["pair"] == VRM:
             few = {"datacenter": labels["datacenter"]}
-            yield _family("fusion_vrm_node_role", f"{text} the VRM", few, "role", roles)
+            yield _family("fusion_vrm_node_role", f"{text} a VRM node", few, "role", roles)
         for name, documentation, value in _FIGURES:
             yield _family(name, documentation, labels, "", {"": value(view)})
         last = view.last
         yield _family(
             "fusion_node_takeovers_total",
-            "Changes of the active node of the pair since the launch",
+            "Times the pair's active node has changed since the launch",
             labels,
             "kind",
             {"planned": last.total_planned, "unplanned": last.total - last.total_planned},
         )
         yield _family(
             "fusion_node_last_takeover_seconds",
-            "Last change of the active node of the pair (emulated seconds since the launch)",
+            "When the pair's active node last changed (emulated seconds since the launch)",
             labels,
             "kind",
             {"planned" if last.planned else "unplanned": last.at_s} if last.total else {},

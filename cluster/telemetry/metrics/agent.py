@@ -125,16 +125,16 @@ class AgentMetrics(Collector):
     def collect(self) -> Iterator[Metric]:
         yield self._calls("reports", "Heartbeats sent to the VRM", self._counters.reports)
         yield self._calls(
-            "registrations", "Registrations of hosts at the VRM", self._counters.registrations
+            "registrations", "Host registrations with the VRM", self._counters.registrations
         )
         orders = product(ORDERS, (CallOutcome.DONE, CallOutcome.REFUSED))
         yield self._by(
             "orders",
-            "Requests of the VRM that were executed, by kind",
+            "VRM requests executed, by kind",
             "kind",
             {**dict.fromkeys(orders, 0), **self._counters.orders},
         )
-        yield self._by("renewals", "Renewals of leases, by array", "array", self._counters.renewals)
+        yield self._by("renewals", "Lease renewals, by array", "array", self._counters.renewals)
         yield self._answers()
         yield self._notices()
         yield self._lateness()
@@ -164,7 +164,7 @@ class AgentMetrics(Collector):
     def _answers(self) -> Metric:
         family = CounterMetricFamily(
             "fusion_agent_guest_answers",
-            "Requests of clients that guests answered or refused",
+            "Client requests that guests served or refused",
         )
         for outcome in (CallOutcome.DONE, CallOutcome.REFUSED):
             labels = {**self._labels, "outcome": outcome.value}
@@ -175,7 +175,7 @@ class AgentMetrics(Collector):
     def _notices(self) -> Metric:
         family = CounterMetricFamily(
             "fusion_agent_notices",
-            "Automatic actions of hosts: VMs frozen, resumed and discarded, isolation",
+            "Automatic host actions: VMs frozen, resumed and discarded, and isolation",
         )
         for kind, count in {**dict.fromkeys(NOTICES, 0), **self._counters.notices}.items():
             family.add_sample("fusion_agent_notices_total", {**self._labels, "kind": kind}, count)
@@ -184,7 +184,7 @@ class AgentMetrics(Collector):
     def _lateness(self) -> Metric:
         family = HistogramMetricFamily(
             "fusion_agent_heartbeat_lateness_seconds",
-            "Delay of sent heartbeats after their due instants (emulated seconds)",
+            "How late heartbeats were sent (emulated seconds)",
             labels=tuple(self._labels),
         )
         lateness = self._counters.lateness
@@ -197,16 +197,16 @@ class AgentMetrics(Collector):
         migrations = self._counters.migrations
         yield self._by_outcome(
             "duration_seconds",
-            "Duration of migrations at their sources (emulated seconds)",
+            "Migration duration, measured at the source (emulated seconds)",
             migrations.duration,
         )
         yield self._by_outcome(
             "downtime_seconds",
-            "Downtime of guests during the hand-over of a migration (emulated seconds)",
+            "Guest downtime during a migration's handover (emulated seconds)",
             migrations.downtime,
         )
         rounds = CounterMetricFamily(
-            "fusion_migration_rounds", "Rounds of pages in migrations that ended"
+            "fusion_migration_rounds", "Pre-copy rounds in finished migrations"
         )
         for outcome, count in migrations.rounds.items():
             labels = {**self._labels, "outcome": outcome}
@@ -214,7 +214,7 @@ class AgentMetrics(Collector):
         yield rounds
         for kind, documentation, value in (
             ("raw", "Guest memory sent by migrations, before compression", migrations.raw_bytes),
-            ("wire", "Bytes sent by migrations on the network", migrations.wire_bytes),
+            ("wire", "Bytes that migrations sent over the network", migrations.wire_bytes),
         ):
             name = f"fusion_migration_{kind}_bytes"
             family = CounterMetricFamily(name, documentation)

@@ -26,17 +26,17 @@ class TimeMetrics(Collector):
             ("seconds", "Emulated time since the launch", status.now_s),
             (
                 "speed",
-                "Emulated seconds per second in the last 10 s; 0 while time is paused",
+                "Emulated seconds per real second over the last 10 s; 0 while paused",
                 status.reached_speed,
             ),
-            ("speed_limit", "Speed that operators have set", status.speed),
+            ("speed_limit", "Speed set by the operator", status.speed),
         ):
             gauge = GaugeMetricFamily(f"fusion_time_{name}", text, labels=("datacenter",))
             gauge.add_metric(here, value)
             yield gauge
         waited = CounterMetricFamily(
             "fusion_time_waited_seconds",
-            "Wall time for which emulated time has stood still",
+            "Wall-clock time during which emulated time was stopped",
             labels=("datacenter", "cause"),
         )
         for cause, waited_s in status.waited_s.items():

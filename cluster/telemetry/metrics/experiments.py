@@ -25,7 +25,7 @@ class ExperimentMetrics(Collector):
     def collect(self) -> Iterator[Metric]:
         running = GaugeMetricFamily(
             "fusion_experiment_running",
-            "Chaos experiments and manual faults that are running",
+            "Running chaos experiments and active manual faults",
             labels=("datacenter", "experiment"),
         )
         for name, count in Counter(self._names()).items():

@@ -30,7 +30,7 @@ def collect_all(parts: Iterable[Callable[[], Iterable[T]]]) -> Iterator[T]:
         except Exception as failure:
             failures.append(failure)
     if failures:
-        raise ExceptionGroup("collectors of metrics have failed", failures)
+        raise ExceptionGroup("metric collectors failed", failures)
 
 
 class CollectorGuard:
@@ -56,4 +56,4 @@ class CollectorGuard:
         lines = frozenset((frame.f_code, line) for frame, line in walk_tb(failure.__traceback__))
         if lines not in self._logged:
             text = self._logged[lines] = f"{type(failure).__name__}: {failure}"
-            log.error("a collector of metrics has failed: %s", text, exc_info=failure)
+            log.error("a metric collector failed: %s", text, exc_info=failure)

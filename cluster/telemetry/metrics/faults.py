@@ -40,11 +40,11 @@ class FaultMetrics(Collector):
             for target in span.fault.targets
         }
         active = GaugeMetricFamily(
-            "fusion_fault_active", "1 while an injected fault lasts, then 0", labels=_LABELS
+            "fusion_fault_active", "1 while an injected fault is active, then 0", labels=_LABELS
         )
         began = GaugeMetricFamily(
             "fusion_fault_began_seconds",
-            "Start of an injected fault (emulated seconds since the launch)",
+            "When a fault was injected (emulated seconds since the launch)",
             labels=_LABELS,
         )
         for labels, span in shown.items():

@@ -100,37 +100,39 @@ class GatewayMetrics(Collector):
         labels = ("datacenter", "client", "vm")
         requests = CounterMetricFamily(
             "fusion_client_requests",
-            "Requests of clients that ended since the gateway started",
+            "Client requests finished since the gateway started",
             labels=(*labels, "outcome"),
         )
         unsent = CounterMetricFamily(
             "fusion_client_unsent_requests",
-            "Requests that waiting clients could not send in outages, since the gateway started",
+            "Requests that waiting clients could not send during outages, since the gateway "
+            "started",
             labels=labels,
         )
         latency = HistogramMetricFamily(
             "fusion_client_latency_seconds",
-            "Time from a request of a client to its answer (emulated seconds)",
+            "Client request latency (emulated seconds)",
             labels=labels,
         )
         last = GaugeMetricFamily(
             "fusion_client_last_answer_seconds",
-            "Last answer to a client (emulated seconds since the launch)",
+            "When a client last got a response (emulated seconds since the launch)",
             labels=labels,
         )
         longest = GaugeMetricFamily(
             "fusion_client_longest_gap_seconds",
-            "Longest time without an answer since the gateway started (emulated seconds)",
+            "Longest time without a response since the gateway started (emulated seconds)",
             labels=labels,
         )
         age = GaugeMetricFamily(
             "fusion_client_answer_age_seconds",
-            "Time since the last answer to a client, or its first request (emulated seconds)",
+            "Time since a client's last response, or since its first request (emulated seconds)",
             labels=labels,
         )
         unanswered = GaugeMetricFamily(
             "fusion_client_unanswered",
-            "1 if a client had answers, and has had none for its interval plus its time limit",
+            "1 if a client used to get responses, but has had none for its interval plus its "
+            "timeout",
             labels=labels,
         )
         now_s = self._now()

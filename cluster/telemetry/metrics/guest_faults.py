@@ -21,7 +21,7 @@ def vm_faults(
     """
     family = Metric(
         "fusion_vm_guest_fault",
-        "1 for a guest that hangs, has crashed or has exceeded its disk timeout, and stays so",
+        "1 for a guest that has hung, crashed or exceeded its disk timeout, and hasn't recovered",
         "gauge",
     )
     for host, number, fault in faulty:

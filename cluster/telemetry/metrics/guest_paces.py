@@ -19,7 +19,7 @@ def host_paces(paces: GuestPaces, labels: Sequence[LabelSet]) -> Iterator[Metric
     np.maximum.at(longest_s, paces.host_row[paces.realtime], paces.wake_s[paces.realtime])
     family = Metric(
         "fusion_host_realtime_wake_seconds",
-        "Longest mean time for which vCPUs of a realtime VM wait for a processor when they wake",
+        "Highest mean time that a realtime VM's vCPUs wait for a CPU after waking",
         "gauge",
     )
     there = np.unique(paces.host_row[paces.realtime]).tolist()
@@ -34,12 +34,12 @@ def vm_paces(
     columns: tuple[tuple[str, str, Floats], ...] = (
         (
             "fusion_vm_cpu_speed_ratio",
-            "Work of a busy vCPU, relative to one with a core and near memory to itself",
+            "Speed of a busy vCPU, relative to one with a dedicated core and local memory",
             paces.speed,
         ),
         (
             "fusion_vm_cpu_wake_seconds",
-            "Mean time for which a vCPU waits for a processor when it wakes",
+            "Mean time a vCPU waits for a CPU after waking",
             paces.wake_s,
         ),
     )

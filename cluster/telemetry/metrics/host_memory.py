@@ -18,8 +18,8 @@ def host_memory(use: MemoryUse, labels: Sequence[LabelSet]) -> Iterator[Metric]:
     """Yield the frames of hosts, and what they take from VMs; ``labels`` are by row of the host."""
     of_hosts = [labels[row] for row in use.host_row.tolist()]
     for name, documentation, frames in (
-        ("fusion_host_frames_bytes", "Physical memory of the host for VMs", use.frames),
-        ("fusion_host_frames_used_bytes", "Physical memory that VMs use", use.used()),
+        ("fusion_host_frames_bytes", "Physical host memory available to VMs", use.frames),
+        ("fusion_host_frames_used_bytes", "Physical memory used by VMs", use.used()),
     ):
         family = Metric(name, documentation, "gauge")
         values = (frames * PAGE_BYTES).tolist()
@@ -27,7 +27,7 @@ def host_memory(use: MemoryUse, labels: Sequence[LabelSet]) -> Iterator[Metric]:
         yield family
     family = Metric(
         "fusion_host_memory_reclaimed_bytes",
-        "Memory that the host takes from its VMs, by mechanism: sharing, ballooning, swapping",
+        "Memory the host has reclaimed from its VMs, by mechanism: sharing, ballooning, swapping",
         "gauge",
     )
     columns = use.places.shared, use.places.ballooned, use.places.swapped
@@ -48,17 +48,17 @@ def vm_memory(
     columns: tuple[tuple[str, str, Ints | Floats], ...] = (
         (
             "fusion_vm_memory_reclaimed_bytes",
-            "Memory that the host took from the VM by ballooning and swapping",
+            "Memory reclaimed from the VM by ballooning and swapping",
             taken,
         ),
         (
             "fusion_vm_memory_lost_ratio",
-            "Share of its time that the guest loses since memory was taken from it",
+            "Share of time the guest loses because its memory was reclaimed",
             use.slowdown.lost,
         ),
         (
             "fusion_vm_swap_reads_per_second",
-            "Swapped pages that are read back for the guest",
+            "Pages swapped back in for the guest",
             use.slowdown.reads_s,
         ),
     )

@@ -20,10 +20,14 @@ def host_numa(use: NumaUse, labels: Sequence[LabelSet]) -> Iterator[Metric]:
     ]
     demand_mhz, used_bytes = use.demand_at(), use.memory_at()
     for name, documentation, values in (
-        ("fusion_host_numa_cpu_mhz", "CPU capacity of the NUMA node for VMs", use.node_mhz),
+        ("fusion_host_numa_cpu_mhz", "NUMA node CPU capacity available to VMs", use.node_mhz),
         ("fusion_host_numa_cpu_demand_mhz", "CPU demand of the VMs on the NUMA node", demand_mhz),
-        ("fusion_host_numa_memory_bytes", "Memory of the NUMA node for VMs", use.node_bytes),
-        ("fusion_host_numa_memory_used_bytes", "Memory that VMs hold on the NUMA node", used_bytes),
+        ("fusion_host_numa_memory_bytes", "NUMA node memory available to VMs", use.node_bytes),
+        (
+            "fusion_host_numa_memory_used_bytes",
+            "Memory allocated to VMs on the NUMA node",
+            used_bytes,
+        ),
     ):
         family = Metric(name, documentation, "gauge")
         family.samples = [
@@ -40,12 +44,12 @@ def vm_numa(
     columns = (
         (
             "fusion_vm_numa_remote_ratio",
-            "Share of the guest's accesses to memory that go to other NUMA nodes",
+            "Share of the guest's memory accesses that go to other NUMA nodes",
             use.remote,
         ),
         (
             "fusion_vm_numa_lost_ratio",
-            "Share of its CPU time that the guest waits for remote or contended memory",
+            "Share of CPU time the guest spends waiting for remote or contended memory",
             use.stalls / (1.0 + use.stalls),
         ),
     )

@@ -28,9 +28,7 @@ class HostPower:
         rows = self._rows
         load = hosts.cpu_used_mhz[rows] / np.maximum(hosts.cpu_capacity_mhz[rows], 1.0)
         watts = np.where(hosts.on[rows], power_watts(self._curves, load), 0.0).tolist()
-        family = Metric(
-            "fusion_host_power_watts", "Power that the host draws at its present load", "gauge"
-        )
+        family = Metric("fusion_host_power_watts", "The host's current power draw", "gauge")
         family.samples = [
             Sample(family.name, labels, value)
             for labels, value in zip(self._labels, watts, strict=True)

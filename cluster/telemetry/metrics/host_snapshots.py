@@ -21,14 +21,18 @@ class SnapshotCounters:
 def snapshot_metrics(labels: Mapping[str, str], counters: SnapshotCounters) -> Iterator[Metric]:
     """Yield the counters with ``labels``."""
     for name, documentation, value in (
-        ("pauses", "Pauses of guests for snapshots", counters.pauses),
-        ("pause_seconds", "Time in these pauses (emulated seconds)", counters.pause_s),
+        ("pauses", "Guest pauses for snapshots", counters.pauses),
+        (
+            "pause_seconds",
+            "Time guests spent paused for snapshots (emulated seconds)",
+            counters.pause_s,
+        ),
         (
             "pages_saved_first",
-            "Pages that were saved because their guest was about to overwrite them",
+            "Pages saved because the guest was about to overwrite them",
             counters.pages_saved_first,
         ),
-        ("memory_bytes", "Memory of guests stored in snapshots", counters.memory_bytes),
+        ("memory_bytes", "Guest memory stored in snapshots", counters.memory_bytes),
     ):
         family = CounterMetricFamily(f"fusion_snapshot_{name}", documentation)
         family.add_sample(f"fusion_snapshot_{name}_total", dict(labels), value)

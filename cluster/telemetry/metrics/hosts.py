@@ -63,53 +63,53 @@ HOST_SERIES: tuple[Series[HostColumns], ...] = (
     ),
     Series(
         "fusion_host_cpu_demand_mhz",
-        "CPU capacity that the host's guests demand, before limits",
+        "CPU demand of the host's guests, before limits",
         lambda hosts: hosts.cpu_demand_mhz,
     ),
     Series(
         "fusion_host_cpu_used_mhz",
-        "CPU capacity that the host's VMs get",
+        "CPU used by the host's VMs",
         lambda hosts: hosts.cpu_used_mhz,
     ),
     Series(
         "fusion_host_cpu_used_mhz_seconds_total",
-        "CPU work done by VMs since the host came on, in MHz times emulated seconds",
+        "CPU work done by VMs since the host was powered on, in MHz times emulated seconds",
         lambda hosts: hosts.cpu_used_mhz_s,
     ),
     Series(
         "fusion_host_cpu_short_of_reservations",
-        "1 where the host cannot give its VMs the CPU capacity they reserved, else 0",
+        "1 if the host cannot meet its VMs' CPU reservations, otherwise 0",
         lambda hosts: hosts.short_of_reservations.astype(np.int64),
     ),
     Series(
         "fusion_host_memory_bytes",
-        "Memory for VMs: all memory less Dom0's share",
+        "Memory for VMs: total memory less Dom0's share",
         lambda hosts: hosts.memory_bytes,
     ),
     Series(
         "fusion_host_memory_used_bytes",
-        "Memory that the host's VMs hold",
+        "Memory allocated to the host's VMs",
         lambda hosts: hosts.memory_used_bytes,
     ),
     Series(
         "fusion_host_vms",
-        "VMs on the host, except stopped ones",
+        "VMs on the host, excluding stopped ones",
         lambda hosts: hosts.vms,
     ),
 )
 
 #: Metrics of VMs on a host.
 VM_SERIES: tuple[Series[VmColumns], ...] = (
-    Series("fusion_vm_vcpus", "vCPUs of the VM", lambda vms: vms.vcpus),
-    Series("fusion_vm_memory_bytes", "Memory of the VM", lambda vms: vms.memory_bytes),
+    Series("fusion_vm_vcpus", "The VM's vCPU count", lambda vms: vms.vcpus),
+    Series("fusion_vm_memory_bytes", "The VM's memory size", lambda vms: vms.memory_bytes),
     Series(
         "fusion_vm_cpu_demand_mhz",
-        "CPU capacity that the guest demands, before limits",
+        "The guest's CPU demand, before limits",
         lambda vms: vms.cpu_demand_mhz,
     ),
     Series(
         "fusion_vm_cpu_used_mhz",
-        "CPU capacity that the VM gets",
+        "CPU used by the VM",
         lambda vms: vms.cpu_used_mhz,
     ),
     Series(
@@ -124,24 +124,24 @@ VM_SERIES: tuple[Series[VmColumns], ...] = (
     ),
     Series(
         "fusion_vm_cpu_shares",
-        "Weight of the VM when CPU capacity is short",
+        "The VM's weight under CPU contention",
         lambda vms: vms.cpu_shares,
     ),
     Series(
         "fusion_vm_cpu_reservation_mhz",
-        "CPU capacity that is reserved for the VM",
+        "The VM's CPU reservation",
         lambda vms: vms.cpu_reservation_mhz,
     ),
 )
 
 CPU_LIMIT: Series[VmColumns] = Series(
     "fusion_vm_cpu_limit_mhz",
-    "CPU capacity that the VM never exceeds; absent where it has no limit",
+    "The VM's CPU limit; absent if it has none",
     lambda vms: vms.cpu_limit_mhz,
 )
 
 UP: Series[HostColumns] = Series(
-    "fusion_host_up", "1 where the host is powered on, else 0", lambda hosts: hosts.on.astype(int)
+    "fusion_host_up", "1 if the host is powered on, otherwise 0", lambda hosts: hosts.on.astype(int)
 )
 
 
@@ -218,7 +218,7 @@ class HostMetrics(Collector):
         """Return the memory that hosts save, computed for this scrape."""
         family = Metric(
             "fusion_host_memory_saved_bytes",
-            "Memory that the host saves because linked clones share pages",
+            "Host memory saved by page sharing between linked clones",
             "gauge",
         )
         shared = self._shared_memory()
@@ -270,8 +270,8 @@ class _LabelledVms:
         vms = () if use is None else zip(use.host_row.tolist(), use.vm_number.tolist(), strict=True)
         rows = [self.rows.get(vm, -1) for vm in vms]
         for name, documentation in (
-            ("wanted", "IOPS that the guest demands of its disks"),
-            ("served", "IOPS that the disks of the guest serve"),
+            ("wanted", "Disk IOPS demanded by the guest"),
+            ("served", "Disk IOPS served to the guest"),
         ):
             family = Metric(f"fusion_vm_disk_{name}_iops", documentation, "gauge")
             totals = defaultdict[int, float](float)
@@ -283,7 +283,7 @@ class _LabelledVms:
                 if row >= 0
             ]
             yield family
-        text = "IOPS that a volume of the guest serves, by its index in the VM"
+        text = "IOPS served by each of the guest's volumes, by volume index"
         family = Metric("fusion_vm_volume_served_iops", text, "gauge")
         if use is not None:
             family.samples = [
@@ -303,7 +303,7 @@ class _LabelledVms:
 
     def states(self, vms: VmColumns) -> Metric:
         """Return a sample per VM, labelled with its state in ``vms``."""
-        family = Metric("fusion_vm_state", "1 for the state that the VM is in", "gauge")
+        family = Metric("fusion_vm_state", "1 for the VM's current state", "gauge")
         family.samples = [
             Sample(family.name, self._labels_in(code, row), 1)
             for row, code in enumerate(vms.state.tolist())
@@ -319,7 +319,7 @@ class _LabelledVms:
 
 def _info(hosts: Sequence[HostSpec], labels: Sequence[LabelSet]) -> Metric:
     """Return the constant properties of hosts, to join with other metrics."""
-    family = Metric("fusion_host", "Hardware of the host; always 1", "info")
+    family = Metric("fusion_host", "Host hardware details; always 1", "info")
     family.samples = [
         Sample(
             "fusion_host_info",
@@ -342,7 +342,7 @@ def _info(hosts: Sequence[HostSpec], labels: Sequence[LabelSet]) -> Metric:
 
 def _cores(hosts: Sequence[HostSpec], labels: Sequence[LabelSet]) -> Metric:
     """Return the cores as a number, since PromQL cannot calculate with a label."""
-    family = Metric("fusion_host_cores", "Physical cores of the host", "gauge")
+    family = Metric("fusion_host_cores", "The host's physical core count", "gauge")
     family.samples = [
         Sample(family.name, of_host, host.cores)
         for host, of_host in zip(hosts, labels, strict=True)

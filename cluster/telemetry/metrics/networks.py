@@ -38,11 +38,11 @@ class NetworkView:
 
 #: Metrics of ports, in the order of the columns of ``PortTotals``.
 _PORT_SERIES = (
-    ("fusion_port_sent_bytes_total", "Bytes that the VM has sent since its creation"),
-    ("fusion_port_received_bytes_total", "Bytes that the VM has received since its creation"),
-    ("fusion_port_sent_packets_total", "Packets that the VM has sent since its creation"),
-    ("fusion_port_received_packets_total", "Packets that the VM has received since its creation"),
-    ("fusion_port_dropped_packets_total", "Packets beyond the bandwidth of the port"),
+    ("fusion_port_sent_bytes_total", "Bytes sent by the VM since it was created"),
+    ("fusion_port_received_bytes_total", "Bytes received by the VM since it was created"),
+    ("fusion_port_sent_packets_total", "Packets sent by the VM since it was created"),
+    ("fusion_port_received_packets_total", "Packets received by the VM since it was created"),
+    ("fusion_port_dropped_packets_total", "Packets that exceeded the port's bandwidth"),
 )
 _REFUSED = "fusion_port_refused_requests_total"
 
@@ -50,30 +50,31 @@ _REFUSED = "fusion_port_refused_requests_total"
 _USUAL_REASONS = (Reason.RULE.value, Reason.PORT_DOWN.value, Reason.OTHER_VLAN.value)
 
 _DOM0_SERIES = (
-    ("fusion_host_dom0_demand_cores", "Cores that all work of Dom0 needs"),
-    ("fusion_host_dom0_capacity_cores", "Cores that Dom0 has"),
+    ("fusion_host_dom0_demand_cores", "Dom0's total CPU demand, in cores"),
+    ("fusion_host_dom0_capacity_cores", "Cores available to Dom0"),
     (
         "fusion_host_dom0_compression_cores",
-        "Part of Dom0's demand that compresses memory for migrations, snapshots and hibernation",
+        "Part of Dom0's demand that comes from compressing memory for migrations, snapshots and "
+        "hibernation",
     ),
 )
 
 #: Metrics of uplinks, and their values from the bits sent, received and possible per second.
 _UPLINK_SERIES: tuple[tuple[str, str, Callable[[float, float, float], float]], ...] = (
-    ("fusion_uplink_up", "1 where the uplink works, else 0", lambda *load: float(load[2] > 0)),
+    ("fusion_uplink_up", "1 if the uplink is up, otherwise 0", lambda *load: float(load[2] > 0)),
     (
         "fusion_uplink_sent_bytes_per_second",
-        "Present rate at which the host sends over the uplink (emulated seconds)",
+        "The uplink's current send rate, per emulated second",
         lambda *load: load[0] / 8,
     ),
     (
         "fusion_uplink_received_bytes_per_second",
-        "Present rate at which the host receives over the uplink (emulated seconds)",
+        "The uplink's current receive rate, per emulated second",
         lambda *load: load[1] / 8,
     ),
     (
         "fusion_uplink_capacity_bytes_per_second",
-        "Present capacity of the uplink in each direction (emulated seconds)",
+        "The uplink's current capacity in each direction, per emulated second",
         lambda *load: load[2] / 8,
     ),
 )
@@ -110,7 +111,7 @@ class NetworkMetrics(Collector):
     def collect(self) -> Iterator[Metric]:
         view = self._view()
         for name, documentation, revision in (
-            ("revision", "Revision of the configuration that the host applies", view.revision),
+            ("revision", "Configuration revision that the host is using", view.revision),
             ("latest_revision", "Highest revision that the host has been notified of", view.latest),
         ):
             samples = [(labels, float(revision)) for labels in self._hosts.values()]
@@ -156,7 +157,7 @@ class NetworkMetrics(Collector):
                 key = port.text, reason
                 own = self._reasons[key] = known.get(key) or LabelSet({**port, "reason": reason})
                 refused.append((own, float(requests)))
-        yield _metric(_REFUSED, "Requests that the switch did not let through to the port", refused)
+        yield _metric(_REFUSED, "Requests to the port that the switch blocked", refused)
 
     def _refused_from_zero(self, view: NetworkView, vms: Collection[int]) -> dict[_Refusal, int]:
         """Return the refused requests of ``vms``, with 0 for a series that the last scrape lacked.

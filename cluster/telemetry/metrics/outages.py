@@ -88,25 +88,25 @@ class OutageMetrics(Collector):
         now_s = self._now_s()
         lost = GaugeMetricFamily(
             "fusion_outage_lost_seconds",
-            "Downtime of a service or a VM since the launch, by the causes of its account. "
-            "Seconds can move to another cause until an outage has ended",
+            "Service or VM downtime since the launch, by cause. Until an outage ends, seconds can "
+            "move to another cause",
             labels=(*_OF_ACCOUNT, "cause"),
         )
         began = GaugeMetricFamily(
             "fusion_outage_began_seconds",
-            "Start of an outage that lasts (emulated seconds since the launch), with the cause "
-            "and the words of its present wait",
+            "Start of an ongoing outage (emulated seconds since the launch), with the cause and a "
+            "description of what it is waiting for",
             labels=(*_OF_ACCOUNT, "cause", "wait"),
         )
         returns = GaugeMetricFamily(
             "fusion_outage_returns_seconds",
-            "Expected end of such an outage; absent if it needs a repair or an operator",
+            "Expected end of an ongoing outage; absent if it needs a repair or an operator",
             labels=(*_OF_ACCOUNT, "cause", "wait"),
         )
         last_down = GaugeMetricFamily(
             "fusion_outage_last_down_seconds",
-            "Last instant at which a service or a VM was down (emulated seconds since the launch), "
-            "with the first cause of that outage; trigger has it in words",
+            "When a service or VM was last down (emulated seconds since the launch), with the "
+            "outage's first cause; trigger describes that cause",
             labels=(*_OF_ACCOUNT, "cause", "trigger"),
         )
         for downtime in figures.downtimes:

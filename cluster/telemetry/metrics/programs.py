@@ -33,10 +33,12 @@ class ProgramMetrics(Collector):
 
     def _of_programs(self, programs: Rows) -> Iterator[Metric]:
         state = GaugeMetricFamily(
-            "fusion_program_state", "1 for the state of a real program", labels=(*_OF_VM, "state")
+            "fusion_program_state",
+            "1 for a real program's current state",
+            labels=(*_OF_VM, "state"),
         )
         starts = CounterMetricFamily(
-            "fusion_program_starts", "Starts of a real program", labels=_OF_VM
+            "fusion_program_starts", "Times a real program has started", labels=_OF_VM
         )
         for row in programs:
             labels = self._datacenter, row["id"] or "", row["vm"]
@@ -46,24 +48,24 @@ class ProgramMetrics(Collector):
 
     def _of_probes(self, probes: Rows) -> Iterator[Metric]:
         up = GaugeMetricFamily(
-            "fusion_probe_up", "1 if the last attempt of a probe was answered", labels=_OF_PROBE
+            "fusion_probe_up", "1 if a probe's last attempt succeeded", labels=_OF_PROBE
         )
         attempts = CounterMetricFamily(
-            "fusion_probe_attempts", "Attempts of a probe", labels=(*_OF_PROBE, "outcome")
+            "fusion_probe_attempts", "Probe attempts", labels=(*_OF_PROBE, "outcome")
         )
         unsent = CounterMetricFamily(
             "fusion_probe_unsent_attempts",
-            "Attempts that a waiting probe could not make in outages",
+            "Attempts that a waiting probe could not make during outages",
             labels=_OF_PROBE,
         )
         gap = GaugeMetricFamily(
             "fusion_probe_longest_gap_seconds",
-            "Longest time between two answers of a probe, or since the last one",
+            "Longest gap between a probe's responses, or since the last one",
             labels=_OF_PROBE,
         )
         latency = GaugeMetricFamily(
             "fusion_probe_latency_p99_seconds",
-            "99th percentile of the latency of the last 1,000 answers of a probe",
+            "99th percentile latency of a probe's last 1,000 responses",
             labels=_OF_PROBE,
         )
         for row in probes:

@@ -35,7 +35,7 @@ class SharedView:
     def metrics(self, labels: Mapping[str, str]) -> Iterator[Metric]:
         names, values = list(labels), list(labels.values())
         for name, text, value in (
-            ("shared_attachments", "Attachments of shared volumes to VMs", self.attachments),
+            ("shared_attachments", "Shared volume attachments", self.attachments),
             (
                 "registrations",
                 "Keys that VMs have registered on shared volumes",
@@ -45,12 +45,12 @@ class SharedView:
             gauge = GaugeMetricFamily(f"fusion_array_{name}", text, labels=names)
             gauge.add_metric(values, value)
             yield gauge
-        text = "Reserved shared volumes, by the type of the reservation"
+        text = "Reserved shared volumes, by reservation type"
         reserved = GaugeMetricFamily("fusion_array_reservations", text, labels=[*names, "type"])
         for kind in ReservationType:
             reserved.add_metric([*values, kind.value], self.reservations.count(kind))
         yield reserved
-        text = "Writes, reads and reservation commands that a reservation excluded"
+        text = "Writes, reads and reservation commands rejected because of a reservation"
         conflicts = CounterMetricFamily("fusion_array_reservation_conflicts", text, labels=names)
         conflicts.add_metric(values, self.conflicts)
         yield conflicts

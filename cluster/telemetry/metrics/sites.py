@@ -13,12 +13,12 @@ from fusion.policy.sites import SiteRole
 _OF_GROUPS: tuple[tuple[str, str, Callable[[pb.SiteGroup], float]], ...] = (
     (
         "fusion_site_copy_age_seconds",
-        "Time since the instant of the last complete copy of a group (emulated seconds)",
+        "Age of a group's last complete copy (emulated seconds)",
         lambda group: group.age_s,
     ),
     (
         "fusion_site_copy_interval_seconds",
-        "Maximum allowed age of the last copy of a group, its RPO (emulated seconds)",
+        "A group's RPO: the maximum allowed age of its last copy (emulated seconds)",
         lambda group: group.interval_s,
     ),
     (
@@ -28,10 +28,10 @@ _OF_GROUPS: tuple[tuple[str, str, Callable[[pb.SiteGroup], float]], ...] = (
     ),
     (
         "fusion_site_copy_bytes",
-        "Bytes that the last copy of a group has sent",
+        "Bytes sent for a group's last copy",
         lambda group: group.copied_bytes,
     ),
-    ("fusion_site_group_bytes", "Size of the volumes of a group", lambda group: group.bytes),
+    ("fusion_site_group_bytes", "Total size of a group's volumes", lambda group: group.bytes),
 )
 
 
@@ -45,7 +45,7 @@ def site_metrics(datacenter: str, status: pb.SitesStatus) -> Iterator[Metric]:
         yield family
     roles = GaugeMetricFamily(
         "fusion_site_group_role",
-        "1 for the present role of this site for a group",
+        "1 for this site's current role for a group",
         labels=["datacenter", "group", "state"],
     )
     for group in status.groups:
@@ -54,7 +54,7 @@ def site_metrics(datacenter: str, status: pb.SitesStatus) -> Iterator[Metric]:
     yield roles
     answers = GaugeMetricFamily(
         "fusion_site_peer_up",
-        "1 while the other site answers; only with groups",
+        "1 while the other site is responding; only reported if there are site groups",
         labels=["datacenter", "site"],
     )
     if status.groups:

@@ -97,7 +97,7 @@ class ArrayMetrics(Collector):
         yield from view.shared.metrics(self._labels)
         operations = CounterMetricFamily(
             "fusion_array_operations",
-            "Requested operations of the array",
+            "Operations requested from the array",
             labels=[*self._labels, "kind"],
         )
         for kind, count in view.operations.items():
@@ -117,14 +117,14 @@ class ArrayMetrics(Collector):
         )
         refused = CounterMetricFamily(
             "fusion_array_refused",
-            "Refused writes, opens, renewals and hand-overs of barred epochs",
+            "Writes, opens, renewals and handovers refused because their epoch is fenced",
             labels=list(self._labels),
         )
         refused.add_metric(list(self._labels.values()), view.refused)
         yield refused
         yield self._gauge(
             "fusion_array_channels",
-            "Reads and writes that the array can serve at once",
+            "Reads and writes that the array can serve concurrently",
             view.channels,
         )
         yield self._gauge(
@@ -135,20 +135,21 @@ class ArrayMetrics(Collector):
 
     def _datastores(self, uses: tuple[DatastoreUse, ...]) -> Iterator[Metric]:
         columns: tuple[tuple[str, str, Callable[[DatastoreUse], int]], ...] = (
-            ("capacity_bytes", "Space of the datastore", lambda use: use.capacity_bytes),
+            ("capacity_bytes", "Datastore capacity", lambda use: use.capacity_bytes),
             (
                 "allocated_bytes",
-                "Space that thick volumes and swap files reserve, and thin volumes have written",
+                "Space reserved by thick volumes and swap files, or written by thin volumes",
                 lambda use: use.allocated_bytes,
             ),
             (
                 "provisioned_bytes",
-                "Sizes of all volumes; above the capacity, the datastore is overcommitted",
+                "Total size of all volumes; if this exceeds the capacity, the datastore is "
+                "overcommitted",
                 lambda use: use.provisioned_bytes,
             ),
             (
                 "swap_bytes",
-                "Part of the allocated space that swap files of VMs take",
+                "Allocated space used by VM swap files",
                 lambda use: use.swap_bytes,
             ),
             ("volumes", "Volumes on the datastore", lambda use: use.volumes),
@@ -166,16 +167,20 @@ class ArrayMetrics(Collector):
             ("snapshots", "Volumes frozen by snapshots", lambda use: use.snapshots),
             (
                 "snapshot_bytes",
-                "Part of the allocated space that only snapshots hold",
+                "Allocated space used only by snapshots",
                 lambda use: use.snapshot_bytes,
             ),
-            ("memory_images", "Memory images of VMs", lambda use: use.memory_images),
+            ("memory_images", "VM memory images", lambda use: use.memory_images),
             (
                 "memory_image_bytes",
-                "Part of the allocated space that memory images take",
+                "Allocated space used by memory images",
                 lambda use: use.memory_image_bytes,
             ),
-            ("clones", "Volumes of linked clones that read images there", lambda use: use.clones),
+            (
+                "clones",
+                "Linked clone volumes whose images are on the datastore",
+                lambda use: use.clones,
+            ),
         )
         for name, documentation, value in columns:
             family = GaugeMetricFamily(
@@ -187,7 +192,7 @@ class ArrayMetrics(Collector):
 
     def _guests(self, guests: GuestView) -> Iterator[Metric]:
         for name, documentation, loads in (
-            ("wanted", "IOPS that guests demand of the datastore", guests.wanted),
+            ("wanted", "IOPS that guests demand from the datastore", guests.wanted),
             ("served", "IOPS that the datastore serves to guests", guests.served),
         ):
             family = GaugeMetricFamily(
@@ -201,7 +206,7 @@ class ArrayMetrics(Collector):
             yield family
         yield self._gauge(
             "fusion_array_guest_wait_seconds",
-            "Mean time that operations of guests wait for a channel (emulated seconds)",
+            "Mean time that guest I/O waits for a channel (emulated seconds)",
             guests.wait_s,
         )
 

@@ -40,7 +40,7 @@ class StoragePathMetrics(Collector):
     def collect(self) -> Iterator[Metric]:
         known = GaugeMetricFamily(
             "fusion_host_storage_known",
-            "1 once the host has booted, and has found out which arrays and pools respond",
+            "1 once the host has booted and checked which arrays and pools respond",
             labels=_LABELS[:-1],
         )
         unreachable = GaugeMetricFamily(
@@ -50,8 +50,8 @@ class StoragePathMetrics(Collector):
         )
         slow = GaugeMetricFamily(
             "fusion_host_storage_slow_seconds",
-            "Response time that at least three recent lease renewals reached, if it is 50 ms or "
-            "more (emulated seconds)",
+            "Response time reached by at least three recent lease renewals, if 50 ms or more "
+            "(emulated seconds)",
             labels=_LABELS,
         )
         hosts = [self._labels[host] for host in self._powered()] if self._are_known() else []

@@ -65,7 +65,7 @@ def heartbeat_lateness(
     """Yield the metric of what ``Lateness.read`` returned."""
     family = HistogramMetricFamily(
         "fusion_vrm_heartbeat_lateness_seconds",
-        "Delay of received heartbeats beyond one interval (emulated seconds)",
+        "How late heartbeats arrived, beyond one interval (emulated seconds)",
         labels=["datacenter"],
     )
     family.add_metric([datacenter], *read)
@@ -132,14 +132,14 @@ class VrmView:
 
     hosts: ByTwo = _gauge("fusion_vrm_hosts", "Hosts by state", "cluster", "state")
     hosts_standby: ByLabel = _gauge(
-        "fusion_vrm_hosts_standby", "Hosts that power management has switched off", "cluster"
+        "fusion_vrm_hosts_standby", "Hosts powered off by DPM", "cluster"
     )
     vms: ByTwo = _gauge("fusion_vrm_vms", "VMs by state", "cluster", "state")
     tasks: ByTwo = _gauge("fusion_vrm_tasks", "Tasks in the VRM's records", "kind", "status")
     events: ByLabel = _counter("fusion_vrm_events", "Events since the VRM started", "severity")
     failovers: ByTwo = _counter(
         "fusion_vrm_failovers",
-        "Failovers of VMs that have ended since the VRM started",
+        "VM failovers finished since the VRM started",
         "cause",
         "outcome",
     )
@@ -150,23 +150,25 @@ class VrmView:
         "phase",
     )
     migrations: ByLabel = _counter(
-        "fusion_vrm_migrations", "Live migrations that have ended since the VRM started", "outcome"
+        "fusion_vrm_migrations", "Live migrations finished since the VRM started", "outcome"
     )
     migrations_waiting: int = _gauge(
         "fusion_vrm_migrations_waiting",
-        "Live migrations that wait for a slot of a host or of their cluster",
+        "Live migrations waiting for a host or cluster slot",
     )
     migrations_under_way: int = _gauge(
         "fusion_vrm_migrations_under_way", "Live migrations in progress"
     )
     migrations_ended_s: Mapping[EndedMigration, float] = _gauge(
         "fusion_vrm_migration_ended_seconds",
-        f"End of the last {LATEST_MIGRATIONS} live migrations (emulated seconds since the launch)",
+        f"End times of the last {LATEST_MIGRATIONS} live migrations (emulated seconds since the "
+        "launch)",
         *EndedMigration._fields,
     )
-    generation: int = _gauge("fusion_vrm_generation", "Number of starts of the VRM")
+    generation: int = _gauge("fusion_vrm_generation", "Number of times the VRM has started")
     started_s: float = _gauge(
-        "fusion_vrm_started_seconds", "Last start of the VRM (emulated seconds since the launch)"
+        "fusion_vrm_started_seconds",
+        "When the VRM last started (emulated seconds since the launch)",
     )
     now_s: float = _gauge("fusion_vrm_clock_seconds", "Emulated seconds since the launch")
 

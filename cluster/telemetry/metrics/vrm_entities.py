@@ -67,7 +67,7 @@ class MovingVm:
 
 #: Metrics of a migration under way.
 _OF_MIGRATIONS: tuple[tuple[str, str, Callable[[MovingVm], float]], ...] = (
-    ("round", "Round of pages that a live migration is in, from 1", lambda each: each.round),
+    ("round", "A live migration's current pre-copy round, starting at 1", lambda each: each.round),
     (
         "remaining_bytes",
         "Guest memory that a live migration still has to send",
@@ -75,17 +75,17 @@ _OF_MIGRATIONS: tuple[tuple[str, str, Callable[[MovingVm], float]], ...] = (
     ),
     (
         "rate_bytes_per_second",
-        "Guest memory that a live migration currently sends, per emulated second",
+        "Guest memory that a live migration is sending, per emulated second",
         lambda each: each.rate_bytes_s,
     ),
     (
         "dirty_bytes_per_second",
-        "Guest memory that a migrating guest currently overwrites, per emulated second",
+        "Memory that a migrating guest is dirtying, per emulated second",
         lambda each: each.dirty_bytes_s,
     ),
     (
         "throttle_ratio",
-        "Share by which a migrating guest is slowed down to let its migration end",
+        "How much a migrating guest is throttled so that its migration can finish, as a ratio",
         lambda each: each.throttle_share,
     ),
 )
@@ -100,12 +100,13 @@ class KnownHosts:
 
     def collect(self, hosts: Sequence[KnownHost], heard_s: Sequence[float]) -> Iterator[Metric]:
         """Yield the states of hosts and the instants of their last heartbeats, unless below 0."""
-        state = Metric("fusion_vrm_host_state", "1 for the state that the host is in", "gauge")
+        state = Metric("fusion_vrm_host_state", "1 for the host's current state", "gauge")
         state.samples = [Sample(state.name, self._bears(host, host.state), 1) for host in hosts]
         yield state
         heartbeat = Metric(
             "fusion_vrm_host_last_heartbeat_seconds",
-            "Last heartbeat of the host at the VRM (emulated seconds since the launch)",
+            "When the VRM last received a heartbeat from the host (emulated seconds since the "
+            "launch)",
             "gauge",
         )
         heartbeat.samples = [

@@ -26,37 +26,37 @@ class ProtectedVm:
 _FIGURES: tuple[tuple[str, str, Callable[[ProtectedVm], float]], ...] = (
     (
         "fusion_vrm_vm_protected",
-        "1 if the VM has a complete standby, 0 if it is protected but has none",
+        "1 if the VM has a fully synced standby, 0 if FT is on but it has none",
         lambda each: each.protected,
     ),
     (
         "fusion_vrm_pair_wanted_interval_seconds",
-        "Time between two checkpoints of the VM by its settings (emulated seconds)",
+        "The VM's configured checkpoint interval (emulated seconds)",
         lambda each: each.wanted_interval_s,
     ),
     (
         "fusion_vrm_pair_interval_seconds",
-        "Time between two checkpoints of the VM as they can be sent (emulated seconds)",
+        "The VM's actual checkpoint interval (emulated seconds)",
         lambda each: each.interval_s,
     ),
     (
         "fusion_vrm_pair_delay_seconds",
-        "Mean time for which an answer of the VM waits for its checkpoint (emulated seconds)",
+        "Mean time that the VM's responses wait for a checkpoint (emulated seconds)",
         lambda each: each.delay_s,
     ),
     (
         "fusion_vrm_pair_pause_seconds",
-        "Pause of the guest for a checkpoint (emulated seconds)",
+        "Guest pause per checkpoint (emulated seconds)",
         lambda each: each.pause_s,
     ),
     (
         "fusion_vrm_pair_sent_bytes_per_second",
-        "Checkpoints on the migration network at the present load, per emulated second",
+        "Checkpoint traffic on the migration network at the current load, per emulated second",
         lambda each: each.sent_bytes_s,
     ),
     (
         "fusion_vrm_pair_takeovers",
-        "Times that a standby has continued the VM",
+        "Times a standby has taken over the VM",
         lambda each: each.takeovers,
     ),
 )

@@ -29,9 +29,9 @@ _LABELS = ("datacenter", "host", "model", "use")
 def gpus_in_use(datacenter: str, gpus: Sequence[GpusInUse]) -> Iterator[Metric]:
     """Yield the metrics of ``gpus``; nothing without any."""
     for name, text, column in (
-        ("fusion_vrm_host_gpus", "GPUs of the host", "there"),
-        ("fusion_vrm_host_gpus_wanted", "GPUs that the VMs of the host demand now", "wanted"),
-        ("fusion_vrm_host_gpus_used", "GPUs that the VMs of the host use now", "used"),
+        ("fusion_vrm_host_gpus", "GPUs in the host", "there"),
+        ("fusion_vrm_host_gpus_wanted", "Current GPU demand of the host's VMs", "wanted"),
+        ("fusion_vrm_host_gpus_used", "GPUs currently used by the host's VMs", "used"),
     ):
         if gpus:
             family = GaugeMetricFamily(name, text, labels=_LABELS)

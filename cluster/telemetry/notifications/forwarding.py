@@ -50,14 +50,14 @@ async def _deliver(
             await asyncio.to_thread(receiver.send, notification)
         except Rejected as error:
             serial = notification.alarm["serial"]
-            report(f"{receiver.name} refused alarm {serial}, which is left out: {error}")
+            report(f"{receiver.name} rejected alarm {serial}, so it was skipped: {error}")
             return False
         except NotDelivered as error:
             if retry_s == FIRST_RETRY_S:
-                report(f"{receiver.name} does not take alarms now, and gets them later: {error}")
+                report(f"{receiver.name} is not accepting alarms; they will be sent later: {error}")
             await asyncio.sleep(retry_s)
             retry_s = min(2 * retry_s, LAST_RETRY_S)
         else:
             if retry_s > FIRST_RETRY_S:
-                report(f"{receiver.name} takes alarms again")
+                report(f"{receiver.name} is accepting alarms again")
             return True

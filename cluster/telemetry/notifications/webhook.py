@@ -41,6 +41,6 @@ class Webhook:
         except (OSError, HTTPException) as error:
             raise NotDelivered(str(error) or type(error).__name__) from None
         if 300 <= status < 500 and status not in _LATER:
-            raise Rejected(f"it answered with status {status}")
+            raise Rejected(f"it responded with status {status}")
         if status >= 300:
-            raise NotDelivered(f"it answered with status {status}")
+            raise NotDelivered(f"it responded with status {status}")

@@ -162,7 +162,7 @@ def _with_scope(row: PanelRow) -> PanelRow:
     panels = tuple(
         panel
         if panel.follows_selection
-        else replace(panel, description=f"{panel.description} It covers all clusters.")
+        else replace(panel, description=f"{panel.description} Covers all clusters.")
         for panel in row.panels
     )
     return replace(row, panels=panels)

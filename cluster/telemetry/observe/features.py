@@ -32,7 +32,9 @@ PROGRAMS = Feature("'program' or 'probes'", lambda it: it.programs)
 NETWORKS = Feature("'networks'", lambda it: it.network)
 SITES = Feature("'second_site' and 'site_groups'", lambda it: it.site_groups)
 GUEST_CLUSTERS = Feature("'guest_clusters'", lambda it: it.guest_clusters)
-STANDBYS = Feature("'standby' of 'vrm' or 'storage'", lambda it: it.standby_vrm or it.array_nodes)
+STANDBYS = Feature(
+    "'standby' under 'vrm' or 'storage'", lambda it: it.standby_vrm or it.array_nodes
+)
 BALANCING = Feature(
     "'drs' or 'power_management'", lambda it: any(each.planned for each in it.clusters)
 )
@@ -40,7 +42,7 @@ OVERCOMMIT = Feature(
     "'memory_overcommit'",
     lambda it: any(each.memory_overcommit or each.restart_ratio for each in it.clusters),
 )
-POOLS = Feature("'pools' or 'local' of 'storage'", lambda it: it.pools)
+POOLS = Feature("'pools' or 'local' under 'storage'", lambda it: it.pools)
 COPIES = Feature(
     "'replication' or 'site_groups'", lambda it: it.site_groups or Replicas(it).every_s
 )
@@ -52,6 +54,6 @@ SCHEDULING = Feature(
 )
 PROTECTION = Feature("'fault_tolerance'", lambda it: any(vm.spec.fault_tolerance for vm in it.vms))
 DISK_LOAD = Feature(
-    "'disk' of VMs or volumes",
+    "'disk' on VMs or volumes",
     lambda it: any(vm.spec.disk or any(each.disk for each in vm.spec.volumes) for vm in it.vms),
 )

@@ -16,9 +16,9 @@ from fusion.spec import Datacenter
 DATASOURCE_UID = "fusion-prometheus"
 
 #: Without a configuration file, Grafana reads that of the machine, which may be of another use.
-CONFIGURATION = """\
-; Settings of the Grafana that fusion starts; environment variables override them.
-"""
+CONFIGURATION = (
+    "; Settings for the Grafana that fusion starts; environment variables override them.\n"
+)
 
 
 def datasource_yaml(prometheus_url: str, timing: Timing) -> str:

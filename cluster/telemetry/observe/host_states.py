@@ -9,7 +9,7 @@ from cluster.telemetry.observe.vrm_gaps import UNKNOWN, VRM_IS_SILENT
 from fusion.health.troubles import HostTrouble
 from fusion.hosts.states import HostState
 
-_NO_RECORDS = "The VRM has not responded in this time"
+_NO_RECORDS = "No response from the VRM in this time range"
 
 #: Pattern of the states of hosts that are silent, cut off or dead.
 FAILED_STATES = "disconnected|isolated|faulty"
@@ -28,7 +28,7 @@ HOST_COLOURS: Palette = (
 
 #: Words of the console and of ``fusion status`` for the states that metrics name differently.
 _WORDS = {
-    HostState.DISCONNECTED.value: HostTrouble.SILENT.value,
+    HostState.DISCONNECTED.value: "not responding",
     HostState.ISOLATED.value: HostTrouble.CUT_OFF.value,
     HostState.FAULTY.value: HostTrouble.DEAD.value,
 }
@@ -86,9 +86,9 @@ class _WorstHosts(Query):
 def host_states(width: int, height: int = 8) -> States:
     """Return the panel with the states of all hosts over time."""
     return States(
-        "States of hosts",
-        "State of hosts in the VRM's records, also while they do not respond; the worst counts as "
-        "highest.",
+        "Host states",
+        "Host states according to the VRM, including hosts that are not responding. The worst "
+        "state ranks highest.",
         (_WorstHosts(state_numbers(IN_CLUSTERS), "{{host}}"),),
         Unit.STATE,
         width=width,
@@ -107,7 +107,7 @@ def _state_of_this_host() -> Query:
 
 HOST_STATE = States(
     "State",
-    "State of the host in the VRM's records, also while it does not respond.",
+    "The host's state according to the VRM, even while the host is not responding.",
     (_state_of_this_host(),),
     Unit.STATE,
     height=4,
@@ -117,7 +117,7 @@ HOST_STATE = States(
 
 HOSTS_NOW = Table(
     "Hosts",
-    "The hosts now, those in the worst state first. A name leads to the dashboard of its host.",
+    "Current hosts, worst state first. Click a host to open its dashboard.",
     (
         Column(state_numbers(IN_CLUSTERS), "state", states=SHOWN_STATES),
         Column(f"fusion_host_vms{{{IN_CLUSTERS}}}", "VMs"),
@@ -135,7 +135,7 @@ HOSTS_NOW = Table(
     ),
     width=24,
     height=7,
-    absent="Neither the VRM nor any host responds",
+    absent="Neither the VRM nor any host is responding",
     labels=("host", "cluster"),
     order=("-state",),
 )

@@ -40,186 +40,190 @@ def _on(dashboard: str, **texts: str) -> dict[str, Section]:
 SECTIONS = {
     **_on(
         "host",
-        HostDown="A host is silent, cut off or dead. `fusion status` says what its VMs wait for, "
-        "and until when. `fusion host on` starts a dead host again. An empty host in maintenance "
-        "mode does not count. If all hosts have this alert while their VMs respond, the VRM itself "
-        "is cut off.",
-        NoQuorum="A host reaches at most half of the votes of its cluster, and takes no VMs. If it "
-        "has VMs with HA, its watchdog resets it. Repair the management network, or switch more "
-        "hosts on. If the loss of one host caused this, add a vote: a host, or `quorum.arbiter`.",
-        WatchdogReset="The watchdog has recently reset a host that had no quorum, or hung. Its VMs "
-        "with HA restart after `storage.lease`, on hosts with the quorum. Start the others, or "
-        "give them `autostart`.",
-        HeartbeatLate="The last heartbeat of a host in use is, on average, one and a half "
-        "intervals old. Look for loss or delay on its management network.",
+        HostDown="A host is not responding, cut off or dead. `fusion status` shows what its VMs "
+        "are waiting for, and for how long. Restart a dead host with `fusion host on`. Empty "
+        "hosts in maintenance mode are ignored. If this alert fires for all hosts while their VMs "
+        "still respond, it is the VRM that is cut off.",
+        NoQuorum="A host can't reach a majority of its cluster's votes, so it doesn't accept VMs. "
+        "If it has HA VMs, its watchdog will reset it. Repair the management network, or power on "
+        "more hosts. If losing a single host caused this, add a vote: another host, or "
+        "`quorum.arbiter`.",
+        WatchdogReset="The watchdog recently reset a host that had lost quorum or hung. Its HA "
+        "VMs restart after `storage.lease`, on hosts that have quorum. Start its other VMs "
+        "manually, or give them `autostart`.",
+        HeartbeatLate="An active host's last heartbeat is one and a half intervals old on "
+        "average. Check its management network for packet loss or delay.",
         HostSwapping=(
-            "The VMs of an overcommitted host need more memory than it has. `fusion host memory` "
-            "shows which ones wait. Migrate some VMs, or lower the overcommit ratio of the "
-            "cluster."
+            "The VMs on an overcommitted host need more memory than it has. `fusion host memory` "
+            "shows which ones are waiting. Migrate some VMs, or lower the cluster's overcommit "
+            "ratio."
         ),
         RealtimeVmsWait=(
-            "vCPUs of the class `realtime` wait for longer than 1 ms. Migrate VMs until the host "
-            "has a CPU for each realtime vCPU."
+            "`realtime` vCPUs are waiting longer than 1 ms for a CPU. Migrate VMs until the host "
+            "has one CPU per realtime vCPU."
         ),
     ),
     **_on(
         "vm",
-        VmDown="A VM that should run is frozen by its host, silent, restarting, or off after a "
-        "failure, or its guest lacks other VMs. The alert and `fusion status` say what it waits "
-        "for. VMs that an operator has stopped, paused or hibernated do not count.",
-        VmRestarted="High availability has recently restarted a VM. `fusion failover list` has "
-        "the causes of its downtime, and `fusion client list` the effect on clients.",
-        GuestFaulty="A guest hangs or has crashed, and is not booted again. Reboot the VM, or "
-        "change its response with `fusion vm set --on-guest-fault restart`.",
+        VmDown="A VM that should be running is frozen by its host, not responding, restarting, "
+        "off after a failure, or waiting for VMs that its guest depends on. The alert and `fusion "
+        "status` show what it is waiting for. VMs that an operator has stopped, paused or "
+        "hibernated are ignored.",
+        VmRestarted="HA recently restarted a VM. `fusion failover list` shows the causes of its "
+        "downtime, and `fusion client list` shows the effect on clients.",
+        GuestFaulty="A guest has hung or crashed, and won't be rebooted automatically. Reboot the "
+        "VM, or change this behaviour with `fusion vm set --on-guest-fault restart`.",
         VmUnprotected=(
-            "A VM with fault tolerance has had no standby for a minute. "
-            "`fusion ft list` has the reason; usually no suitable host has room."
+            "An FT VM has had no standby for a minute. `fusion ft list` shows the reason; usually "
+            "no suitable host has room."
         ),
-        CheckpointsLate="A protected guest writes memory faster than checkpoints can be sent. "
-        "Allow a longer interval, or end its protection.",
-        RequestsBlocked="Security rules refuse requests to a VM. If they should pass, `fusion net "
-        "trace` names the rule.",
+        CheckpointsLate="A protected guest is dirtying memory faster than checkpoints can be "
+        "sent. Allow a longer interval, or turn off FT for the VM.",
+        RequestsBlocked="Security rules are blocking requests to a VM. If they should be allowed, "
+        "`fusion net trace` shows which rule blocks them.",
     ),
     **_on(
         "availability",
         ServiceDown=(
-            "Users of a service get no answers. The alert says what it waits for, and "
-            "`fusion status` also says until when."
+            "A service's users are getting no response. The alert says what the service is "
+            "waiting for, and `fusion status` also shows for how long."
         ),
-        ClientsUnanswered="Clients of a VM had answers, and get none now. If the VM runs, check "
-        "its guest, its storage, and its network with `fusion net trace`.",
-        ClientsNeverAnswered="Clients of a VM have asked in vain from their first request on, so "
+        ClientsUnanswered="A VM has stopped responding to its clients. If the VM is running, "
+        "check its guest and its storage, and check its network with `fusion net trace`.",
+        ClientsNeverAnswered="A VM has not responded to any of its clients' requests, so its "
         "health is unknown. Check its security rules and its network with `fusion net trace`.",
-        ProbeFailing="A probe of real programs fails. `fusion status` shows the states of the "
-        "programs. During a launch, a probe may wait up to five minutes for programs that start.",
-        SiteDown="No host, array or VRM of a site responds to scrapes, so all its VMs count as "
-        "down. If it has lost its power, fail its groups over to the other site.",
-        VrmDown="The VRM does not respond to scrapes. No VM is placed, "
-        "migrated or restarted until it is back. A standby that reaches the witness has a minute "
-        "to take over before this alert fires, and a launch has five minutes to start the VRM.",
-        ManagementDown="The VRM refuses changes, and DRS and schedules stop. With "
-        "`vrm.needed_for_ha`, restarts wait too. `fusion status` has the reason. Heal the fault, "
-        "wait for the takeover, or start the VRM's VM or its host.",
-        VrmRestarted="The VRM has recently restarted, and resumes operations from its store. Its "
-        "log has the reason.",
-        ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "
-        "Prometheus. `fusion chaos status` shows whether a fault is the cause. Hosts that the "
-        "VRM has switched off do not count, nor do empty ones in maintenance mode.",
+        ProbeFailing="A probe of real programs is failing. `fusion status` shows each program's "
+        "state. During a launch, a probe may wait up to five minutes for programs to start.",
+        SiteDown="None of a site's hosts, arrays or VRM nodes are responding to scrapes, so all "
+        "its VMs count as down. If the site has lost power, fail over its groups to the other "
+        "site.",
+        VrmDown="The VRM is not responding to scrapes. VMs can't be placed, migrated or restarted "
+        "until it is back. Before this alert fires, a standby that can reach the witness gets a "
+        "minute to take over, and a launch gets five minutes to start the VRM.",
+        ManagementDown="The VRM is refusing changes, and DRS and schedules are suspended. With "
+        "`vrm.needed_for_ha`, HA restarts are also on hold. `fusion status` shows the reason. "
+        "Heal the fault, wait for the takeover, or start the VRM's VM or its host.",
+        VrmRestarted="The VRM recently restarted, and is resuming operations from its store. "
+        "Check its log for the reason.",
+        ProcessDown="A process is not responding to scrapes: it is dead, hung, or cut off from "
+        "Prometheus. `fusion chaos status` shows whether a fault is the cause. Hosts that the VRM "
+        "has powered off are ignored, as are empty hosts in maintenance mode.",
         NoStandby=(
-            "A VRM or an array that is configured with a standby has lost it, so its active node "
-            "must not be lost. The other node rejoins automatically once it runs and is reachable."
+            "A VRM or array that is configured with a standby has lost it, so there is no "
+            "redundancy. The other node rejoins automatically once it is running and reachable."
         ),
-        WitnessAway="A node of a VRM or of an array does not reach the witness, so roles cannot "
-        "change. Check the arbiter and the management network.",
-        StandbyLags="A transaction has waited for a standby for one and a half heartbeats, and "
-        "answers wait with it. Check the link between the nodes.",
+        WitnessAway="A VRM or array node can't reach the witness, so roles cannot change. Check "
+        "the witness (`arbiter`) and the management network.",
+        StandbyLags="A transaction has been waiting for a standby for one and a half heartbeats, "
+        "which delays responses. Check the link between the nodes.",
         Takeover=(
-            "A standby has recently taken over from a node that stopped responding. Nothing that "
-            "was acknowledged is lost. Find out why that node stopped."
+            "A standby recently took over from a node that stopped responding. No acknowledged "
+            "data was lost. Find out why that node stopped."
         ),
         NodeDiskFailed=(
-            "A node cannot write to its disk. Free space on its machine; the node then rejoins "
-            "automatically."
+            "A node cannot write to its disk. Free up space on its machine, and the node will "
+            "rejoin automatically."
         ),
         SiteCopyLate=(
-            "The last copy of a group is older than its interval. The other site does not "
-            "respond, or the link is too slow for what the VMs write."
+            "A group's last copy is older than its interval. The other site is not responding, or "
+            "the site link can't keep up with the VMs' writes."
         ),
-        SiteSilent="The other site does not answer: it is lost, or the link is cut. No group fails "
-        "over until an operator requests that.",
+        SiteSilent="The other site is not responding: it is lost, or the site link is down. No "
+        "group fails over until an operator requests it.",
         SiteOvertaken=(
-            "The other site has taken a group over while this site did not respond. It lacks the "
-            "data that the VMs wrote here after their last copy."
+            "The other site took over a group while this site was not responding. It doesn't have "
+            "the data that the VMs wrote here after the last copy."
         ),
-        GuestClusterDown="No member of a guest cluster is active, and its first start is over. "
-        "`fusion guest-cluster list` has the roles of its members.",
+        GuestClusterDown="A guest cluster has no active member, and is past its initial startup. "
+        "`fusion guest-cluster list` shows each member's role.",
         GuestClusterNoWrites=(
-            "A guest cluster accepts no writes: its volume or datastore is full, or its array "
-            "does not answer. `fusion alarm list` has the reason."
+            "A guest cluster is not accepting writes: its volume or datastore is full, or its "
+            "array is not responding. `fusion alarm list` shows the reason."
         ),
         ExperimentRunning=(
-            "A chaos experiment is running, or a fault was injected manually. Expect alerts about "
-            "its effects. `fusion chaos status` lists the faults."
+            "A chaos experiment is running, or a fault was injected manually. Expect related "
+            "alerts. `fusion chaos status` lists the faults."
         ),
     ),
     **_on(
         "migrations",
-        MigrationNotConverging="From the third round of a migration on, its guest writes as fast "
-        "as its pages are sent. Cancel the migration, or repeat it at a lower load.",
+        MigrationNotConverging="A migration is in its third round or later, and the guest is "
+        "dirtying pages as fast as they are sent. Cancel the migration, or retry at a lower load.",
     ),
     **_on(
         "storage",
-        DatastoreNearlyFull="More than 85 % of a datastore is used. Expand it, or move or delete "
+        DatastoreNearlyFull="A datastore is more than 85 % full. Expand it, or move or delete "
         "volumes.",
-        DatastoreFull="More than 95 % of a datastore is used. VMs whose thin volumes cannot grow "
-        "are frozen. Expand it, or move or delete volumes.",
-        VolumesUnserved="A pool or a local datastore does not serve volumes of VMs that are to "
-        "run, or has lost volumes. `fusion datastore list` names the missing hosts.",
-        PoolDegraded="A pool lacks the copies of a host, also during maintenance. A further "
-        "failure can block its VMs. Bring the host back, or wait for the rebuild.",
+        DatastoreFull="A datastore is more than 95 % full. VMs whose thin volumes cannot grow are "
+        "frozen. Expand it, or move or delete volumes.",
+        VolumesUnserved="A pool or local datastore has lost volumes, or can't serve the volumes "
+        "of VMs that should be running. `fusion datastore list` shows the missing hosts.",
+        PoolDegraded="A pool is missing a host's copies, even if the host is only in maintenance. "
+        "Another failure could block its VMs. Bring the host back, or wait for the rebuild.",
         ArrayOverloaded=(
-            "Guests get less than 95 % of the IOPS that they demand. Start fewer VMs at once, "
-            "limit the busiest volumes, or use another array."
+            "Guests are getting less than 95 % of the IOPS they demand. Start fewer VMs at a "
+            "time, limit the busiest volumes, or use another array."
         ),
     ),
     **_on(
         "balancing",
-        ClusterUnbalanced="A cluster stays unbalanced, and no move helps. `fusion drs show` has "
-        "the reason.",
-        RecommendationsWaiting="Recommendations have waited for an operator for three plans. See "
-        "`fusion drs recommendations`, and apply them with `fusion drs apply`.",
-        HibernationPlanLate="VMs are due to hibernate or to wake, and can't. "
-        "The events `vm.hibernation-plan` name a VM and its reason.",
+        ClusterUnbalanced="A cluster remains unbalanced, and no migration would help. `fusion drs "
+        "show` shows why.",
+        RecommendationsWaiting="DRS recommendations have been waiting for approval for three "
+        "plans. Review them with `fusion drs recommendations`, and apply them with `fusion drs "
+        "apply`.",
+        HibernationPlanLate="VMs are due to hibernate or wake, but can't. See the "
+        "`vm.hibernation-plan` events for an affected VM and the reason.",
     ),
     **_on(
         "network",
-        UplinkDown="An uplink of a host is down, and its ports use the others. `fusion net trace` "
-        "shows whether a VM is still reached.",
-        UplinkFull="An uplink uses more than 95 % of its bandwidth in one direction. `fusion net "
-        "top` has the busiest ports; limit them, or migrate VMs.",
+        UplinkDown="One of a host's uplinks is down, and its ports are using the others. `fusion "
+        "net trace` shows whether a VM is still reachable.",
+        UplinkFull="An uplink is using more than 95 % of its bandwidth in one direction. `fusion "
+        "net top` shows the busiest ports; limit them, or migrate VMs.",
         Dom0Full="Switching and I/O need more cores than Dom0 has. Compression for migrations "
-        "doesn't count. Migrate busy VMs, or use NICs that need less of Dom0.",
-        NetworkOutdated="A host lacks the last changes of the network's configuration. It receives "
-        "them once it reaches the VRM again.",
+        "doesn't count. Migrate busy VMs, or use NICs that put less load on Dom0.",
+        NetworkOutdated="A host doesn't have the latest network configuration. It will receive "
+        "the changes once it reconnects to the VRM.",
     ),
     **_on(
         "datacenter",
-        HostLossNotTolerated="HA could not restart all VMs with HA if a certain host of the "
-        "cluster died now. Bring hosts back, add one, or stop VMs. "
-        "`fusion study FILE --lose host:any` names hosts and VMs.",
-        Alarm="An alarm of the VRM is active, and has no alert of its own. The labels `alarm` and "
-        "`object` name it, and `fusion alarm list` has its message. The alert ends when the VRM "
+        HostLossNotTolerated="The cluster has a host whose failure would leave HA unable to "
+        "restart all HA VMs. Bring hosts back, add a host, or stop VMs. `fusion study FILE --lose "
+        "host:any` shows which hosts and VMs are affected.",
+        Alarm="A VRM alarm that has no dedicated alert is active. The `alarm` and `object` labels "
+        "identify it, and `fusion alarm list` shows its message. The alert resolves when the VRM "
         "or an operator clears the alarm.",
     ),
     **_on(
         "availability",
         ServiceBudgetBurn="In the last five minutes, a service has used its error budget 14.4 "
         "times as fast as its objective allows, or was down for 5 % of the time and missed its "
-        "objective. The alert ends after a minute without downtime. `fusion service show` lists "
-        "the outages.",
-        ClientsFailing="A VM's clients have lost more than 5 % of their requests in the last "
-        "minute, and no single lasting outage explains that. Look for a link that flaps or loses "
+        "objective. The alert resolves after a minute without downtime. `fusion service show` "
+        "lists the outages.",
+        ClientsFailing="More than 5 % of client requests to a VM failed in the last minute, and "
+        "no single sustained outage explains it. Look for a link that is flapping or losing "
         "packets.",
-        ClientsSlow="A VM's mean response time in the last minute is above 100 ms. The wait of a "
-        "fault-tolerant VM for its checkpoints doesn't count. Check the host's CPU and memory, the "
+        ClientsSlow="A VM's mean response time over the last minute is above 100 ms. Time that an "
+        "FT VM spends waiting for checkpoints doesn't count. Check the host's CPU and memory, the "
         "storage, and the network.",
     ),
     **_on(
         "host",
-        CpuContention="A VM on this host has lacked half of the CPU time that it demands for 20 s, "
-        "or a fifth over five minutes. Demand above its own limit doesn't count. The host is "
-        "overloaded, or has lost capacity. Migrate VMs to other hosts.",
-        HostStorageLost="A host can't reach an array or a pool that other hosts reach. Check the "
+        CpuContention="A VM on this host has missed out on half of the CPU time it demands for 20 "
+        "s, or on a fifth over five minutes. Demand above its own limit doesn't count. The host "
+        "is overloaded or has lost capacity. Migrate VMs to other hosts.",
+        HostStorageLost="A host can't reach an array or pool that other hosts can. Check the "
         "host's storage network. `clusters.storage_fault` decides whether HA restarts its VMs "
         "elsewhere.",
     ),
     **_on(
         "storage",
-        ArrayUnreachable="No host can reach an array or a pool. If `FusionProcessDown` names it "
-        "too, it has crashed or hangs. Otherwise its network is cut.",
-        StorageSlow="An array or a pool repeatedly takes more than 100 ms to renew leases, because "
-        "its link is slow, loses packets, or flaps. The alert names a host unless most hosts are "
-        "affected, and ends about 90 s after the repair.",
+        ArrayUnreachable="An array or pool is unreachable from every host. If `FusionProcessDown` "
+        "is also firing for it, it has crashed or hung. Otherwise its network is down.",
+        StorageSlow="An array or pool repeatedly takes more than 100 ms to renew leases, because "
+        "its link is slow, losing packets, or flapping. The alert names a host unless most hosts "
+        "are affected, and resolves about 90 s after the repair.",
     ),
 }
 

@@ -54,14 +54,14 @@ FAULTS = (
         # A label that is missing would be written as its name.
         f'label_join({_FAULTS}, "targets", " ", "target", "peers")',
         Colour.BUSY,
-        "{{kind}} of {{targets}}",
+        "{{kind}}: {{targets}}",
         is_on=True,
     ),
     Annotation(
         "Host failure",
         f'max by (host) (fusion_vrm_host_state{{{HERE}, state=~"disconnected|isolated|faulty"}})',
         Colour.BAD,
-        "{{host}} is silent, cut off or dead",
+        "{{host}} is not responding, cut off or dead",
     ),
     Annotation(
         "VRM restarted",
@@ -75,7 +75,7 @@ FAULTS = (
         "Takeover",
         _changed(f"fusion_node_last_takeover_seconds{{{HERE}}}", "pair"),
         Colour.WARN,
-        "the standby of {{pair}} took over",
+        "the {{pair}} standby took over",
     ),
     Annotation("Time", f"0 * max by (time) ({HELD_TIME}) + 1", Colour.TIME, "time is {{time}}"),
 )
@@ -102,5 +102,5 @@ def migrations(*selectors: str) -> Annotation:
         "Migration",
         f"count by ({by}) ({moving} or {_since_last_step(moved, by)})",
         Colour.PLAIN,
-        "{{vm_name}} migrates from {{source}} to {{destination}}",
+        "{{vm_name}} is migrating from {{source}} to {{destination}}",
     )

@@ -69,10 +69,10 @@ def _text_of(path: Path) -> str:
             return read_text(path, _MOST_BYTES)
         path.stat()
     except FileNotFoundError:
-        raise InvalidInput("there is no such file") from None
+        raise InvalidInput("no such file") from None
     except OSError as error:
         raise InvalidInput(f"cannot be read: {error.strerror}") from None
-    raise InvalidInput("is not a regular file; give --rules once for each rule file")
+    raise InvalidInput("is not a regular file; pass --rules once for each rule file")
 
 
 def _groups_in(text: str) -> list[dict[str, Any]]:
@@ -90,14 +90,14 @@ def _groups_in(text: str) -> list[dict[str, Any]]:
 
 def _check_group(group: dict[str, Any]) -> None:
     if not (group.get("limit") or "0").isdecimal():
-        raise InvalidInput(f"the limit of the group {group['name']} must be a whole number")
+        raise InvalidInput(f"the limit of group {group['name']} must be a whole number")
     for rule in group["rules"]:
         if rule is None:
-            raise InvalidInput(f"the group {group['name']} has an empty rule; remove it")
+            raise InvalidInput(f"group {group['name']} has an empty rule; remove it")
         if promql_text.is_range(rule["expr"]):
             raise InvalidInput(
-                f"the expression of {rule.get('alert') or rule['record']} is a range, which no "
-                "rule can evaluate; put it into a function such as max_over_time()"
+                f"the expression for {rule.get('alert') or rule['record']} returns a range, which "
+                "rules can't evaluate; wrap it in a function such as max_over_time()"
             )
 
 
@@ -114,16 +114,16 @@ def _document_in(text: str) -> dict[str, Any]:
         raise InvalidInput("is empty")
     if any(isinstance(each, dict) and each.get("kind") == "PrometheusRule" for each in filled):
         raise InvalidInput(
-            "is a Kubernetes PrometheusRule; save the content of its 'spec' as a file, which then "
-            "begins with 'groups:'"
+            "is a Kubernetes PrometheusRule; save the contents of its 'spec' as a separate file "
+            "that starts with 'groups:'"
         )
     first = documents[0]
     if len(filled) > 1 or first is None:
         raise InvalidInput(
-            "has several YAML documents, and Prometheus reads only the first; join their groups"
+            "has several YAML documents, but Prometheus reads only the first; merge their groups"
         )
     if not isinstance(first, dict) or "groups" not in first:
-        raise InvalidInput("is not a Prometheus rule file, which begins with 'groups:'")
+        raise InvalidInput("is not a Prometheus rule file; it must start with 'groups:'")
     return first
 
 
@@ -143,7 +143,7 @@ def _check_with_promtool(text: str) -> None:
             raise InvalidInput(f"cannot be checked by {promtool}: {error.strerror}") from None
     if done.returncode:
         reasons = dict.fromkeys(_reasons(done.stderr.decode(errors="replace")))
-        raise InvalidInput("\n".join(reasons) or f"promtool ends with code {done.returncode}")
+        raise InvalidInput("\n".join(reasons) or f"promtool exited with code {done.returncode}")
 
 
 def _reasons(messages: str) -> Iterator[str]:

@@ -89,11 +89,11 @@ def how_to_get(name: str) -> str:
     """Return how ``name`` is installed on this system."""
     system = next((each for each in system_families() if each in _INSTALL), None)
     if system is None:
-        archive = f"unpack it from {_DOWNLOADS[name]} and add its folder to PATH"
+        archive = f"download it from {_DOWNLOADS[name]} and add its folder to PATH"
         return f"install the package '{name}', or {archive}"
     command = f"install the package '{name}' with '{_INSTALL[system]} {name}'"
     if (name, system) == (GRAFANA, "debian"):
-        return f"{command}, after adding the repository of Grafana Labs ({_GRAFANA_ON_DEBIAN})"
+        return f"{command}, after adding the Grafana Labs repository ({_GRAFANA_ON_DEBIAN})"
     return command
 
 
@@ -111,8 +111,8 @@ def require_promtool() -> str:
     promtool = beside_prometheus or _server("promtool")
     if promtool is None:
         raise Refused(
-            "promtool is not installed, and is needed to check your rules: it comes with "
-            f"Prometheus ({_DOWNLOADS[PROMETHEUS]}), on some systems as the package 'promtool'"
+            "promtool is needed to check your rules, but is not installed; it comes with "
+            f"Prometheus ({_DOWNLOADS[PROMETHEUS]}), or on some systems as the package 'promtool'"
         )
     return promtool
 
@@ -122,7 +122,10 @@ def why_missing(name: str) -> str:
     if is_here(name):
         return ""
     if file := _server(name, os.F_OK):
-        return f"{name} cannot be started: you may not execute {file}; change its permissions"
+        return (
+            f"{name} cannot be started: you don't have permission to execute {file}; change its "
+            "permissions"
+        )
     return f"{name} is not installed: {how_to_get(name)}"
 
 

@@ -9,7 +9,7 @@ from cluster.telemetry.observe.queries import relabelled
 #: Labels from which the link of a row is made.
 WAY = ("dashboard", "variable", "selected")
 TO_CAUSE = data_link(
-    "Show its dashboard",
+    "Open dashboard",
     "${__data.fields.dashboard}",
     "var-${__data.fields.variable}=${__data.fields.selected}",
 )

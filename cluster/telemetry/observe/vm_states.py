@@ -49,7 +49,7 @@ def vms_now(title: str, selector: str, absent: str) -> Table:
     """Return the table of the selected VMs."""
     return Table(
         title,
-        "VMs as their hosts report them now. A name leads to its dashboard.",
+        "VMs as currently reported by their hosts. Click a VM to open its dashboard.",
         (
             Column(vm_states(selector), "state", states=SHOWN_VM_STATES),
             Column(f"fusion_vm_vcpus{{{selector}}}", "vCPUs"),
@@ -69,11 +69,11 @@ def restarted_vms(selector: str) -> Table:
     """Return the table with the last restart of each selected VM."""
     restarts = of_selected_hosts(f"fusion_vrm_vm_restarted_seconds{{{selector}}}", "host")
     return Table(
-        "Restarts by high availability",
-        "Last restart of each VM: the host on which it was lost and why, its new host, and the "
-        "time since (emulated).",
+        "HA restarts",
+        "Each VM's last restart: which host it was lost on and why, its new host, and how long "
+        "ago it happened (emulated).",
         (Column(f"{NOW} - {restarts}", "ago", Unit.DURATION),),
-        absent="No restart, or the VRM does not respond",
+        absent="No restarts, or the VRM is not responding",
         labels=("vm_name", "source", "cause", "host"),
         order=("ago",),
         titles={"source": "lost on", "host": "restarted on"},

@@ -134,35 +134,35 @@ class HistoryFile:
             found = json.loads(path.read_text("utf-8"))
         except FileNotFoundError:
             raise InvalidInput(
-                f"{folder}: no pictures of a run; 'fusion sim --out' makes such a folder"
+                f"{folder}: no state history found; record a run with 'fusion sim --out'"
             ) from None
         except OSError as error:
             raise InvalidInput(f"{path} cannot be read: {error.strerror}") from None
         except ValueError as error:
-            raise InvalidInput(f"{path} is damaged: this is not JSON ({error})") from None
+            raise InvalidInput(f"{path} is damaged: not valid JSON ({error})") from None
         self._frames = folder / FRAMES
         self.document = self._checked(path, found)
 
     def _checked(self, path: Path, found: Any) -> dict[str, Any]:
         """Return ``found`` if it is complete, and so are the frames."""
         if not isinstance(found, dict) or "format" not in found:
-            raise InvalidInput(f"{path} is damaged: these are no pictures of a run")
+            raise InvalidInput(f"{path} is damaged: not a state history")
         if found["format"] != FORMAT:
-            raise InvalidInput(f"{path}: a later version of fusion has written it")
+            raise InvalidInput(f"{path}: written by a newer version of fusion")
         try:
             expected = sum(int(size) for *_, size in found["chunks"])
             missing = {"about", "tables", "logs", "facts", "counts"} - found.keys()
             there = self._frames.stat().st_size
         except (KeyError, TypeError, ValueError):
-            raise InvalidInput(f"{path} is damaged: its list of frames is incomplete") from None
+            raise InvalidInput(f"{path} is damaged: its frame list is incomplete") from None
         except OSError as error:
             raise InvalidInput(f"{self._frames} cannot be read: {error.strerror}") from None
         if missing:
-            raise InvalidInput(f"{path} is damaged: it has no {sorted(missing)[0]!r}")
+            raise InvalidInput(f"{path} is damaged: {sorted(missing)[0]!r} is missing")
         if there != expected:
             raise InvalidInput(
-                f"{self._frames} is damaged: it has {there:,} bytes of {expected:,}; "
-                "record the run again with fusion sim --out"
+                f"{self._frames} is damaged: it has {there:,} of {expected:,} bytes; record the "
+                "run again with fusion sim --out"
             )
         return found
 

@@ -27,16 +27,16 @@ NAMED = {
     "clock_offset": "Alarm host.clock on cna-1: the clock of a host is wrong",
     "guest_crash": "boot of web-1 (vms.boot)",
     "guest_hang": "failed guest of web-1 (vms.on_guest_fault)",
-    "guest_network_hog": "Uplink eth0 of cna-1 is 100% full",
-    **dict.fromkeys(("vrm_crash", "vrm_hang"), "The VRM of paris does not respond to scrapes"),
-    **dict.fromkeys(("gateway_crash", "gateway_hang"), "gateway does not respond to scrapes"),
+    "guest_network_hog": "Uplink eth0 on cna-1 is at 100% of its capacity",
+    **dict.fromkeys(("vrm_crash", "vrm_hang"), "The VRM in paris is not responding to scrapes"),
+    **dict.fromkeys(("gateway_crash", "gateway_hang"), "gateway is not responding to scrapes"),
     **dict.fromkeys(
-        ("vrm_node_crash", "vrm_node_hang", "vrm_node_loss"), "vrm-1 does not respond to scrapes"
+        ("vrm_node_crash", "vrm_node_hang", "vrm_node_loss"), "vrm-1 is not responding to scrapes"
     ),
     **dict.fromkeys(("array_crash", "array_hang"), "No host can reach storage san-1"),
     **dict.fromkeys(
         ("array_node_crash", "array_node_hang", "array_node_loss"),
-        "san-1-a does not respond to scrapes",
+        "san-1-a is not responding to scrapes",
     ),
     "full_datastore": "Datastore gold on san-1 is 100% full",
     "disk_loss": "missing host cna-1",
@@ -44,12 +44,12 @@ NAMED = {
         ("slow_link", "lossy_link", "flapping"), "Storage san-1 is responding slowly to cna-1"
     ),
     **dict.fromkeys(
-        ("uplink_down", "uplink_flapping", "switch_down"), "Uplink eth0 of cna-1 is down"
+        ("uplink_down", "uplink_flapping", "switch_down"), "Uplink eth0 on cna-1 is down"
     ),
     "closed_port": "network fault on the way to web-1 (its port is closed)",
     "wrong_vlan": "network fault on the way to web-1 (its port is in the wrong VLAN)",
-    "blocked_clients": "Security rules block requests to web-1",
-    "site_loss": "All VMs of paris are down",
+    "blocked_clients": "Security rules are blocking requests to web-1",
+    "site_loss": "All VMs in paris are down",
     "site_partition": "The site lyon does not answer",
 }
 DAILY = ("host_crash", "clock_offset", "array_hang", "flapping", "vrm_node_crash", "site_loss")

@@ -24,7 +24,7 @@ pytestmark = [needs_promtool, needs_alertmanager]
     [
         (
             ("host_crash", "cna-1"),
-            ["Host cna-1 is dead or cut off", "cna-1 does not respond to scrapes"],
+            ["Host cna-1 is dead or cut off", "cna-1 is not responding to scrapes"],
             "web-1 is down; cause: fencing of cna-1 (storage.lease)",
         ),
         (
@@ -34,7 +34,7 @@ pytestmark = [needs_promtool, needs_alertmanager]
         ),
         (
             ("site_loss",),
-            ["All VMs of paris are down"],
+            ["All VMs in paris are down"],
             "Service shop is down; cause: site paris down",
         ),
     ],

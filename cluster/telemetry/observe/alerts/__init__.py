@@ -93,6 +93,6 @@ def _definitions(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Al
             AlertSeverity.INFO,
             f"fusion_experiment_running{{{matcher}}} > 0",
             "Experiment {{ $labels.experiment }} is running in {{ $labels.datacenter }}",
-            "It injects faults until it ends; expect alerts about their effects.",
+            "It injects faults until it finishes, so expect related alerts.",
         ),
     )

@@ -79,8 +79,8 @@ def alarm_alert(matcher: str, times: RuleTimes, past: LastKnown) -> Alert:
         AlertSeverity.WARNING,
         f"{of_vms} or {of_others}",
         "Alarm {{ $labels.alarm }} on {{ or $labels.object $labels.datacenter }}" + meaning,
-        "'fusion alarm list --name {{ $labels.alarm }}' has the details. The alert ends when the "
-        "alarm is cleared.",
+        "Run 'fusion alarm list --name {{ $labels.alarm }}' for details. The alert resolves when "
+        "the alarm is cleared.",
         lasting=times.settled,
         gaps=(past.without_vrm,),
     )

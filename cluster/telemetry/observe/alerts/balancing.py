@@ -12,18 +12,18 @@ def balancing_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionClusterUnbalanced",
             AlertSeverity.WARNING,
             f"fusion_vrm_balancing_unbalanced{{{matcher}}} == 1",
-            "Cluster {{ $labels.cluster }} is unbalanced, and balancing does not help",
-            "No move has helped for several plans in a row: VMs are too large or not to be moved, "
-            "rules forbid it, or moves would cost more than they gain. 'fusion drs show "
-            "{{ $labels.cluster }}' has the reason.",
+            "Cluster {{ $labels.cluster }} is unbalanced, and DRS can't fix it",
+            "DRS has found no useful migration for several plans in a row: the VMs are too large "
+            "or can't be moved, rules forbid it, or migrating would cost more than it gains. Run "
+            "'fusion drs show {{ $labels.cluster }}' for the reason.",
         ),
         Alert(
             "FusionRecommendationsWaiting",
             AlertSeverity.INFO,
             f'fusion_vrm_recommendations{{{matcher},state="open"}} > 0',
-            "Recommendations for cluster {{ $labels.cluster }} wait for an operator",
-            "Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and "
-            "apply them with 'fusion drs apply --all'.",
+            "DRS recommendations for cluster {{ $labels.cluster }} are waiting for approval",
+            "DRS is in manual mode for some or all VMs. Review the recommendations with 'fusion "
+            "drs recommendations', and apply them with 'fusion drs apply --all'.",
             lasting=times.ignored,
         ),
     )

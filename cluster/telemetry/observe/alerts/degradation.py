@@ -48,9 +48,9 @@ def degradation_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple
             "FusionClientsFailing",
             AlertSeverity.WARNING,
             _loses_requests(matcher, times),
-            "Requests to {{ $labels.vm_name }} have recently failed",
-            f"Its clients have lost more than {_TOLERATED_LOSS:.0%} of their requests, to "
-            "short outages or to a poor link. See 'fusion client list'.",
+            "Requests to {{ $labels.vm_name }} have been failing",
+            f"More than {_TOLERATED_LOSS:.0%} of its clients' requests have failed because of "
+            "short outages or a poor link. See 'fusion client list'.",
             lasting=times.settled,
             gaps=(past.in_pause,),
             cause=outage_cause("vm", "vm_name", matcher),
@@ -60,7 +60,7 @@ def degradation_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple
             AlertSeverity.WARNING,
             _responds_slowly(matcher, times),
             "{{ $labels.vm_name }} is responding slowly",
-            "'fusion client list' has the response times. Check its host's CPU and memory, its "
+            "'fusion client list' shows the response times. Check its host's CPU and memory, its "
             "storage, and its network.",
             lasting=times.settled,
             gaps=(past.in_pause,),
@@ -71,8 +71,9 @@ def degradation_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple
             AlertSeverity.WARNING,
             _starves_vms(matcher, times),
             "VMs on {{ $labels.host }} are waiting for CPU time",
-            "At least one VM gets much less CPU time than it demands, and its own limit is not the "
-            "reason. The host is overloaded, or has lost capacity. Migrate VMs to other hosts.",
+            "At least one VM is getting much less CPU time than it demands, and not because of "
+            "its own limit. The host is overloaded or has lost capacity. Migrate VMs to other "
+            "hosts.",
             lasting=_PEAK_S,
             gaps=(past.in_pause,),
         ),

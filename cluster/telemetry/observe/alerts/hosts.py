@@ -24,8 +24,8 @@ def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             f' (fusion_vrm_host_state{{{matcher},state=~"disconnected|isolated|faulty"}}) == 1'
             f" unless on (host) fusion_vrm_host_out_of_service{{{matcher}}} == 1",
             "Host {{ $labels.host }} is dead or cut off",
-            "It sends no heartbeats to the VRM, or is cut off. 'fusion status' says what its VMs "
-            "wait for, and until when.",
+            "The VRM is not receiving its heartbeats. 'fusion status' shows what its VMs are "
+            "waiting for, and for how long.",
             lasting=times.settled,
         ),
         Alert(
@@ -33,9 +33,9 @@ def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.CRITICAL,
             f"max by (datacenter, cluster, host) (fusion_vrm_host_no_quorum{{{matcher}}}) == 1",
             "Host {{ $labels.host }} has no quorum",
-            "It reaches at most half of the votes of cluster {{ $labels.cluster }}, and takes no "
-            "VMs. If it has VMs with HA, its watchdog resets it. Repair the management network, or "
-            "switch more hosts on.",
+            "It can't reach a majority of the votes in cluster {{ $labels.cluster }}, so it "
+            "doesn't accept VMs. If it has HA VMs, its watchdog will reset it. Repair the "
+            "management network, or power on more hosts.",
             lasting=times.settled,
         ),
         Alert(
@@ -45,8 +45,8 @@ def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             f" {last_reset} < {news_period(matcher, times)}"
             f" or 0 * {last_reset} and on (host) {active_alarm('host.watchdog-reset', matcher)}",
             "Host {{ $labels.host }} was reset by its watchdog",
-            "It had no quorum, or hung, and has lost all its VMs. Those with HA restart on hosts "
-            "with the quorum once their leases have ended.",
+            "It lost quorum or hung, and all its VMs were stopped. HA VMs will restart on hosts "
+            "that have quorum once their leases expire.",
         ),
         Alert(
             "FusionHeartbeatLate",
@@ -54,10 +54,10 @@ def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             f"{over_window('avg_over_time', heartbeat_age, times.window)} > {times.late}"
             # While time stands still, each scrape has the same age, which outweighs all others.
             f" unless on (datacenter) {time_has_crawled}",
-            "Heartbeats of {{ $labels.host }} are late",
-            "The last heartbeat is {{ $value | humanizeDuration }} old on average, with an "
-            f"interval of {times.heartbeat} s: the host or its management network is overloaded. "
-            f"After {times.misses} missed heartbeats, the host counts as silent.",
+            "Heartbeats from {{ $labels.host }} are late",
+            "The last heartbeat is {{ $value | humanizeDuration }} old on average, but the "
+            f"interval is {times.heartbeat} s. The host or its management network is overloaded. "
+            f"After {times.misses} missed heartbeats, the host is marked as not responding.",
             lasting=times.settled,
         ),
         Alert(
@@ -65,27 +65,27 @@ def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"max by (datacenter, cluster) (fusion_vrm_tolerates_host_loss{{{matcher}}}) == 0",
             "Cluster {{ $labels.cluster }} would not survive the loss of one of its hosts",
-            "HA could not restart all VMs that have HA: the other hosts lack the room, the quorum "
-            "or their disks, or a rule forbids it.",
+            "HA could not restart all HA VMs: the remaining hosts wouldn't have the capacity, the "
+            "quorum or the VMs' disks, or a rule forbids it.",
             lasting=_AT_RISK_S,
         ),
         Alert(
             "FusionHostSwapping",
             AlertSeverity.WARNING,
             f'fusion_host_memory_reclaimed_bytes{{{matcher},mechanism="swapping"}} > 0',
-            "Host {{ $labels.host }} swaps memory of its VMs out",
-            "The VMs need more memory than the host has, and wait for pages to be swapped in: see "
-            "'fusion host memory {{ $labels.host }}'. Migrate some VMs, or lower the overcommit "
-            "ratio of the cluster.",
+            "Host {{ $labels.host }} is swapping VM memory",
+            "The VMs need more memory than the host has, and are waiting for pages to be swapped "
+            "in; see 'fusion host memory {{ $labels.host }}'. Migrate some VMs, or lower the "
+            "cluster's overcommit ratio.",
             lasting=times.settled,
         ),
         Alert(
             "FusionRealtimeVmsWait",
             AlertSeverity.WARNING,
             f"fusion_host_realtime_wake_seconds{{{matcher}}} > {LEAST_RUN_S:g}",
-            "Realtime VMs wait for a CPU on {{ $labels.host }}",
-            "A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM demands more "
-            "than its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.",
+            "Realtime VMs on {{ $labels.host }} are waiting for a CPU",
+            "A vCPU waits {{ $value | humanizeDuration }} after waking. Its VM demands more than "
+            "its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.",
             lasting=times.settled,
         ),
     )

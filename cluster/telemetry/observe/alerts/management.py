@@ -31,8 +31,8 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
             "FusionVrmDown",
             AlertSeverity.CRITICAL,
             f"absent({clock}) and on () {past.vrm_is_due} unless on () ({standby_takes_over})",
-            "The VRM of {{ $labels.datacenter }} does not respond to scrapes",
-            "No VM is placed, migrated or restarted until the VRM is back.",
+            "The VRM in {{ $labels.datacenter }} is not responding to scrapes",
+            "VMs can't be placed, migrated or restarted until the VRM is back.",
             lasting=times.settled,
             gaps=(),  # Prometheus itself observes it
         ),
@@ -40,9 +40,9 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
             "FusionManagementDown",
             AlertSeverity.CRITICAL,
             f"max by (datacenter) (fusion_vrm_management_down{{{matcher}}}) == 1",
-            "Management of {{ $labels.datacenter }} is down",
-            "Changes are refused, and DRS and schedules stop. 'fusion alarm list' "
-            "has the reason, and says whether HA waits.",
+            "Management is down in {{ $labels.datacenter }}",
+            "Changes are refused, and DRS and schedules are suspended. 'fusion alarm list' shows "
+            "the reason, and whether HA is also on hold.",
             lasting=times.settled,
         ),
         Alert(
@@ -51,8 +51,9 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
             f"{clock} - {started}"
             f" < {news_period(matcher, times)} and fusion_vrm_generation{{{matcher}}} > 1"
             f" unless on () ({started_by_takeover}) unless on () ({started_by_resume})",
-            "The VRM of {{ $labels.datacenter }} has restarted",
-            "It resumes operations from its store; its logs have the reason for the restart.",
+            "The VRM in {{ $labels.datacenter }} has restarted",
+            "It is resuming operations from its store. Check its logs for the reason for the "
+            "restart.",
         ),
         Alert(
             "FusionProcessDown",
@@ -60,8 +61,8 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
             # Service discovery drops a host that is switched off only some scrapes later.
             f'up{{job="fusion-{datacenter}"}} == 0 unless on (process)'
             f' label_replace({not_in_use}, "process", "$1", "host", "(.*)")',
-            "{{ $labels.process }} does not respond to scrapes",
-            "The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.",
+            "{{ $labels.process }} is not responding to scrapes",
+            "The process (role {{ $labels.role }}) is dead, hung, or cut off from Prometheus.",
             lasting=times.settled,
         ),
     )
@@ -80,26 +81,26 @@ def pair_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Alert,
             AlertSeverity.WARNING,
             f'max by (datacenter, pair) (fusion_node_state{{{matcher},state="paired"}}) == 0',
             "{{ $labels.pair }} has no standby",
-            "Only the active node has the current data, so it must not be lost. The other node is "
-            "dead, cut off or too slow; it rejoins automatically when it recovers.",
+            "Only the active node has the current data, so there is no redundancy. The other node "
+            "is dead, cut off or too slow; it will rejoin automatically when it recovers.",
             lasting=times.settled,
         ),
         Alert(
             "FusionWitnessAway",
             AlertSeverity.WARNING,
             f"max by (datacenter, pair) (fusion_node_witness_away{{{matcher}}}) == 1",
-            "{{ $labels.pair }} does not reach the witness",
-            "Roles cannot change: the standby cannot take over, and the active node stops if it "
-            "loses the standby. Check the arbiter, and the management network.",
+            "{{ $labels.pair }} can't reach the witness",
+            "Roles cannot change: the standby cannot take over, and the active node will stop if "
+            "it loses the standby. Check the witness (arbiter) and the management network.",
             lasting=times.settled,
         ),
         Alert(
             "FusionStandbyLags",
             AlertSeverity.WARNING,
             f"max by (datacenter, pair) (fusion_node_lag_seconds{{{matcher}}}) > {times.late}",
-            "The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}",
-            "Answers wait for the standby. The active node continues alone after half a lease "
-            "of the pair, unless it cannot reach the witness either.",
+            "The {{ $labels.pair }} standby is lagging by {{ $value | humanizeDuration }}",
+            "Responses are waiting for the standby. After half of the pair's lease, the active "
+            "node continues alone, unless it can't reach the witness either.",
             lasting=times.settled,
         ),
         Alert(
@@ -108,17 +109,16 @@ def pair_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Alert,
             f"max by (datacenter) (fusion_vrm_clock_seconds{{{matcher}}}) - on (datacenter)"
             f" group_right () max by (datacenter, pair) ({last_takeover})"
             f" < {news_period(matcher, times)}",
-            "The standby of {{ $labels.pair }} has taken over",
-            "The previously active node stopped responding. Nothing that it had acknowledged is "
-            "lost.",
+            "The {{ $labels.pair }} standby has taken over",
+            "The previously active node stopped responding. No acknowledged data was lost.",
         ),
         Alert(
             "FusionNodeDiskFailed",
             AlertSeverity.CRITICAL,
             f"max by (datacenter, pair, node) (fusion_node_disk_failed{{{matcher}}}) == 1",
             "{{ $labels.node }} cannot write to its disk",
-            "It can be neither active nor the standby. Free space on its machine; the node then "
-            "rejoins automatically.",
+            "It can't act as the active node or the standby. Free up space on its machine, and "
+            "the node will rejoin automatically.",
             lasting=times.settled,
             gaps=(f"{node_is_unreported} {past.without('vrm|standby|array')}",),
         ),

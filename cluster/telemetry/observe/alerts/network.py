@@ -22,19 +22,20 @@ def network_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionUplinkDown",
             AlertSeverity.WARNING,
             f"fusion_uplink_up{{{matcher}}} == 0",
-            "Uplink {{ $labels.nic }} of {{ $labels.host }} is down",
-            "Its ports use the other uplinks of the host. Without any, its VMs reach only each "
-            "other. 'fusion net trace client VM --port N' shows which VMs are affected.",
+            "Uplink {{ $labels.nic }} on {{ $labels.host }} is down",
+            "Its ports are using the host's other uplinks. If none are left, the host's VMs can "
+            "only reach each other. 'fusion net trace client VM --port N' shows whether a VM is "
+            "affected.",
             lasting=times.settled,
         ),
         Alert(
             "FusionUplinkFull",
             AlertSeverity.WARNING,
             f"uplink:fusion_utilisation:ratio{{{matcher}}} > {UPLINK_FULL}",
-            "Uplink {{ $labels.nic }} of {{ $labels.host }} is {{ $value | humanizePercentage }} "
-            "full",
-            "Its ports share the bandwidth, and slow each other down. 'fusion net top' has the "
-            "busiest ones; limit them, or migrate VMs.",
+            "Uplink {{ $labels.nic }} on {{ $labels.host }} is at {{ $value | humanizePercentage "
+            "}} of its capacity",
+            "Its ports are competing for bandwidth. 'fusion net top' shows the busiest ones; "
+            "limit them, or migrate VMs.",
             lasting=times.settled,
         ),
         Alert(
@@ -42,9 +43,9 @@ def network_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"host:fusion_dom0_utilisation:ratio{{{matcher}}} >= 1"
             f" unless on (host) ({only_compression_fills_it})",
-            "Dom0 of {{ $labels.host }} is full",
-            "Switching and I/O need more cores than it has, so both are slow. "
-            "Migrate busy VMs, or use NICs that need less of it.",
+            "Dom0 on {{ $labels.host }} is saturated",
+            "Switching and I/O need more cores than Dom0 has, so both are slow. Migrate busy VMs, "
+            "or use NICs that put less load on Dom0.",
             lasting=times.settled,
         ),
         Alert(
@@ -54,8 +55,8 @@ def network_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             f" (fusion_host_network_revision{{{matcher}}}) < on (datacenter) group_left ()"
             f" max by (datacenter) (fusion_host_network_latest_revision{{{matcher}}})",
             "{{ $labels.host }} has an outdated network configuration",
-            "It still forwards and filters by revision {{ $value }}. It receives the changes once "
-            "it reaches the VRM again.",
+            "It is still forwarding and filtering with revision {{ $value }}. It will receive the "
+            "changes once it reconnects to the VRM.",
             lasting=times.settled,
         ),
         Alert(
@@ -63,9 +64,9 @@ def network_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             # A host has the counter from the arrival of a VM on, with 0.
             f"{over_window('increase', refused, times.window)} > 0",
-            "Security rules block requests to {{ $labels.vm_name }}",
-            '{{ $value | printf "%.0f" }} requests to port {{ $labels.port }} were refused lately. '
-            "If they should pass, 'fusion net trace client {{ $labels.vm_name }} --port N' names "
-            "the rule.",
+            "Security rules are blocking requests to {{ $labels.vm_name }}",
+            '{{ $value | printf "%.0f" }} recent requests to port {{ $labels.port }} were '
+            "refused. If they should be allowed, 'fusion net trace client {{ $labels.vm_name }} "
+            "--port N' shows which rule blocks them.",
         ),
     )

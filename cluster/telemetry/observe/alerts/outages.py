@@ -71,8 +71,9 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             f"max by (datacenter, service) (fusion_service_up{{{matcher}}} < bool 1) == 1"
             f" or count by (datacenter, service) ({down_without_vrm})",
             "Service {{ $labels.service }} is down",
-            f"Some or all of its users get no answers.{_outage_sentence('service', 'service')} "
-            "'fusion status' names the VMs that do not answer.",
+            "Some or all of its users are getting no "
+            f"response.{_outage_sentence('service', 'service')} 'fusion status' lists the VMs "
+            "that are not responding.",
             lasting=times.settled,
             gaps=(is_unknown,),
             cause=outage_cause("service", "service", matcher),
@@ -83,8 +84,8 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             f"max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{{{matcher}}}) == 1"
             f" unless on (vm) ({works_on_silent_host})",
             "{{ $labels.vm_name }} is down",
-            f"It should run, and does not work.{_outage_sentence('vm', 'vm_name')} "
-            "'fusion status' says when it is expected back.",
+            f"It should be running, but isn't working.{_outage_sentence('vm', 'vm_name')} 'fusion "
+            "status' shows when it is expected back.",
             lasting=times.settled,
             cause=cause_of_vm,
         ),
@@ -92,8 +93,8 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             "FusionClientsUnanswered",
             AlertSeverity.CRITICAL,
             with_vm_name(f"max by (datacenter, vm) ({unanswered}) == 1"),
-            "Clients of {{ $labels.vm }} get no answer",
-            "They had answers before. If the VM runs, check its guest, its storage and its "
+            "{{ $labels.vm }} is not responding to clients",
+            "It was responding before. If the VM is running, check its guest, its storage and its "
             "network: 'fusion net trace client {{ $labels.vm }} --port N'.",
             lasting=times.settled,
             gaps=(past.without("gateway"), gateway_has_just_started),
@@ -107,8 +108,8 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
                 f" ({answer_age} >= {FIRST_ANSWER_S:g}"
                 f" unless {last_answer} unless {unanswered} == 1)"
             ),
-            "Clients of {{ $labels.vm }} have never had an answer",
-            "They cannot show an outage. Check the way to the VM: "
+            "{{ $labels.vm }} has never responded to its clients",
+            "Its clients can't detect an outage until it does. Check the network path to the VM: "
             "'fusion net trace client {{ $labels.vm }} --port N'.",
             lasting=times.settled,
             cause=cause_of_vm,
@@ -117,9 +118,9 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             "FusionProbeFailing",
             AlertSeverity.CRITICAL,
             f"fusion_probe_up{{{matcher}}} == 0 unless on (probe) ({awaits_programs})",
-            "Probe {{ $labels.probe }} fails",
-            "The real programs that it calls do not answer as expected. 'fusion status' shows "
-            "their states.",
+            "Probe {{ $labels.probe }} is failing",
+            "The real programs that it calls are not responding as expected. 'fusion status' "
+            "shows their states.",
             lasting=times.settled,
             gaps=(),  # probes do not depend on the VRM
             cause=outage_cause("vm", "probe", matcher),
@@ -130,9 +131,9 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             f'max(up{{job="fusion-{datacenter}",role=~"vrm|standby|agent|array"}}) == 0'
             f' and on () up{{job="fusion-{datacenter}",role="agent"}}'
             f" and on () {past.vrm_is_due}",
-            f"All VMs of {datacenter} are down",
-            "No host, array or VRM responds to scrapes: the site has no power, or is cut off "
-            "from Prometheus.",
+            f"All VMs in {datacenter} are down",
+            "No host, array or VRM is responding to scrapes: the site has lost power, or is cut "
+            "off from Prometheus.",
             lasting=times.settled,
             gaps=(),  # Prometheus itself observes it
         ),

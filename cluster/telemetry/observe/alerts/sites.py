@@ -14,26 +14,26 @@ def site_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_site_copy_late{{{matcher}}} == 1",
             "The last copy of group {{ $labels.group }} is older than its interval",
-            "The loss of its site would cost more data than the interval promises. The other site "
-            "does not respond, or the link is too slow for what the VMs write.",
+            "If its site failed now, you would lose more data than the interval allows. The other "
+            "site is not responding, or the site link can't keep up with the VMs' writes.",
             lasting=times.settled,
         ),
         Alert(
             "FusionSiteSilent",
             AlertSeverity.WARNING,
             f"fusion_site_peer_up{{{matcher}}} == 0",
-            "The site {{ $labels.site }} does not answer",
-            "It is lost, or the link to it is cut. No group fails over until an operator requests "
-            "that.",
+            "Site {{ $labels.site }} is not responding",
+            "The site is lost, or the site link is down. No group fails over until an operator "
+            "requests it.",
             lasting=times.settled,
         ),
         Alert(
             "FusionSiteOvertaken",
             AlertSeverity.WARNING,
             f'fusion_site_group_role{{{matcher},state="overtaken"}} == 1',
-            "The other site has taken group {{ $labels.group }} over",
-            "It took over while this site did not respond, and lacks the data that the VMs wrote "
-            "here after their last copy.",
+            "The other site has taken over group {{ $labels.group }}",
+            "It took over while this site was not responding, so it doesn't have the data that "
+            "the VMs wrote here after the last copy.",
             lasting=times.settled,
         ),
     )

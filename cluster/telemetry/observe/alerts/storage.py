@@ -49,7 +49,7 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             AlertSeverity.CRITICAL,
             f"{used} > {FULL}",
             fill_summary,
-            "Writes of guests are about to fail: thin volumes can no longer grow.",
+            "Guest writes are about to fail, because thin volumes can no longer grow.",
             lasting=times.settled,
             gaps=(),  # arrays report their space themselves
         ),
@@ -59,9 +59,9 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             f"max by (datacenter, datastore) (fusion_datastore_unserved_vms{{{matcher}}} > 0"
             f' or fusion_datastore_condition{{{matcher}, condition="lost"}} == 1'
             f" or {has_blocked_alarm})",
-            "Datastore {{ $labels.datastore }} has volumes that wait or are lost",
-            "Hosts with its disks are missing. 'fusion datastore list' names them, and says "
-            "whether a rebuild will help.",
+            "Datastore {{ $labels.datastore }} has blocked or lost volumes",
+            "Some hosts that hold its disks are missing. 'fusion datastore list' shows which "
+            "ones, and whether a rebuild will help.",
             lasting=times.settled,
             gaps=pool_gaps,
             cause=missing_hosts(matcher),
@@ -71,8 +71,9 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             AlertSeverity.WARNING,
             "max by (datacenter, datastore, condition)"
             f' (fusion_datastore_condition{{{matcher}, condition="degraded"}}) == 1',
-            "Pool {{ $labels.datastore }} lacks the copies of a host",
-            "A further failure can block its VMs. 'fusion datastore list' shows the rebuild.",
+            "Pool {{ $labels.datastore }} is missing a host's copies",
+            "Another failure could block its VMs. 'fusion datastore list' shows the rebuild "
+            "progress.",
             lasting=times.settled,
             gaps=(*pool_gaps, still_lacks_a_host),
             cause=missing_hosts(matcher),
@@ -82,9 +83,9 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             AlertSeverity.WARNING,
             f"array:fusion_guest_service:ratio{{{matcher}}} < {OVERLOADED}",
             "Array {{ $labels.array }} is overloaded",
-            "Guests get {{ $value | humanizePercentage }} of the IOPS that they demand, and boot "
-            "and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use "
-            "another array.",
+            "Guests are getting {{ $value | humanizePercentage }} of the IOPS they demand, so "
+            "they boot and run more slowly. Start fewer VMs at a time, limit the busiest volumes, "
+            "or use another array.",
             lasting=times.settled,
         ),
         Alert(
@@ -94,7 +95,8 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             f' (fusion_guest_cluster_members{{{matcher},state=~"active|unknown"}}) == 0'
             f" unless on (guest_cluster) fusion_guest_cluster_forming{{{matcher}}} == 1",
             "Guest cluster {{ $labels.guest_cluster }} has no active member",
-            "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
+            "Its clients are getting no response. 'fusion guest-cluster list' shows each member's "
+            "role.",
             lasting=times.settled,
             gaps=(past.without_vrm, still_inactive),
             cause=outage_cause("vm", "guest_cluster", matcher),
@@ -104,9 +106,9 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             AlertSeverity.CRITICAL,
             "max by (datacenter, guest_cluster)"
             f" (fusion_guest_cluster_no_writes{{{matcher}}}) == 1",
-            "Guest cluster {{ $labels.guest_cluster }} accepts no writes",
-            "Its volume or its datastore is full, or its array does not answer. 'fusion alarm "
-            "list' has the reason.",
+            "Guest cluster {{ $labels.guest_cluster }} is not accepting writes",
+            "Its volume or datastore is full, or its array is not responding. Run 'fusion alarm "
+            "list' for the reason.",
             lasting=times.settled,
             cause=outage_cause("vm", "guest_cluster", matcher),
         ),
@@ -158,8 +160,8 @@ def path_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Alert,
             f"{slow_for_most} or {hosts_named(slow, slow_for_most)}",
             "Storage {{ $labels.array }} is responding slowly to "
             '{{ or $labels.host "most hosts" }}',
-            "The link is slow, loses packets, or goes up and down. Disk writes of VMs are delayed "
-            "as well. Check the storage network.",
+            "The link is slow, losing packets, or flapping. VM disk writes are also delayed. "
+            "Check the storage network.",
             lasting=times.settled,
         ),
     )

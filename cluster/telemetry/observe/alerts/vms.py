@@ -25,8 +25,8 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             f"fusion_vrm_clock_seconds{{{matcher}}} - on (datacenter) group_right ()"
             f" fusion_vrm_vm_restarted_seconds{{{matcher}}} < {news_period(matcher, times)}",
             "{{ $labels.vm_name }} was restarted on {{ $labels.host }}",
-            "High availability restarted it after its loss ({{ $labels.cause }}). See "
-            "'fusion client list' for the effect on clients.",
+            "HA restarted it after a failure ({{ $labels.cause }}). See 'fusion client list' for "
+            "the effect on clients.",
             cause=outage_cause("vm", "vm_name", matcher),
         ),
         Alert(
@@ -34,10 +34,10 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             # A guest that only waits for other VMs needs no reboot.
             f'fusion_vm_guest_fault{{{matcher},fault!="awaits_needs"}} == 1',
-            "The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})",
-            "{{ $labels.host }} does not restart it. Reboot the VM. For a hang or a crash, you can "
-            "also change its response: "
-            "'fusion vm set {{ $labels.vm_name }} --on-guest-fault restart'.",
+            "The guest OS on {{ $labels.vm_name }} is not working ({{ $labels.fault }})",
+            "{{ $labels.host }} won't restart it. Reboot the VM. To have it restarted "
+            "automatically after a hang or a crash, run 'fusion vm set {{ $labels.vm_name }} "
+            "--on-guest-fault restart'.",
             lasting=times.settled,
         ),
         Alert(
@@ -46,9 +46,10 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             f"fusion_vrm_migration_dirty_bytes_per_second{{{matcher}}} >= {sending_rate}"
             f" and {sending_rate} > 0"
             f" and fusion_vrm_migration_round{{{matcher}}} >= {_CONVERGING_ROUNDS}",
-            "The migration of {{ $labels.vm_name }} does not converge",
-            "Its guest writes memory as fast as {{ $labels.source }} sends it, although it is "
-            "slowed down as far as its cluster allows. Cancel it, or retry at lower load.",
+            "The migration of {{ $labels.vm_name }} is not converging",
+            "The guest is dirtying memory as fast as {{ $labels.source }} can send it, even at "
+            "the maximum throttle its cluster allows. Cancel the migration, or retry at a lower "
+            "load.",
             lasting=times.settled,
         ),
         Alert(
@@ -56,8 +57,8 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_vrm_vm_protected{{{matcher}}} == 0",
             "{{ $labels.vm_name }} has no standby",
-            "If its host dies, the VM loses its memory state. No suitable host has room, or the "
-            "copy is not complete; 'fusion ft list' has the reason.",
+            "If its host dies, the VM will lose its memory state. No suitable host has room, or "
+            "the copy is not complete. Run 'fusion ft list' for the reason.",
             lasting=_NEW_STANDBY_S,
         ),
         Alert(
@@ -65,10 +66,10 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_vrm_pair_interval_seconds{{{matcher}}}"
             f" > {_LATE_CHECKPOINTS} * fusion_vrm_pair_wanted_interval_seconds{{{matcher}}}",
-            "Checkpoints of {{ $labels.vm_name }} are taken less often than configured",
-            "One every {{ $value | humanizeDuration }}: its guest writes memory faster than the "
-            "migration network carries, so its answers are late. Allow a longer interval, or "
-            "end its protection.",
+            "FT checkpoints for {{ $labels.vm_name }} are less frequent than configured",
+            "The actual interval is {{ $value | humanizeDuration }}. The guest is dirtying memory "
+            "faster than the migration network can carry it, so responses are delayed. Allow a "
+            "longer interval, or turn off FT for the VM.",
             lasting=times.settled,
         ),
         Alert(
@@ -76,9 +77,9 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_vrm_vms_due{{{matcher}}} > 0"
             f" and on () {active_alarm('vm.hibernation-plan', matcher)}",
-            "VMs are overdue to {{ $labels.action }} by their plans",
-            "Their hosts or arrays do not respond, or no host has room. The events "
-            "'vm.hibernation-plan' name a VM and its reason.",
+            "VMs are overdue to {{ $labels.action }} as scheduled",
+            "Their hosts or arrays are not responding, or no host has room. See the "
+            "'vm.hibernation-plan' events for an affected VM and the reason.",
             lasting=times.settled,
         ),
     )

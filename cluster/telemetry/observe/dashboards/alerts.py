@@ -14,7 +14,7 @@ _SECTIONS = tuple(
 ALERTS = Dashboard(
     "alerts",
     "Alerts",
-    "Manual of alerts: what each one means, and what to do.",
+    "Alert reference: what each alert means, and what to do.",
     (DATACENTER, KEPT_CLUSTERS),
     (PanelRow("Manual", _SECTIONS),),
 )

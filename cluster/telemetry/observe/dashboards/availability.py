@@ -60,44 +60,45 @@ _OVERVIEW = PanelRow(
         AVAILABILITY_GRAPH,
         Stat(
             "Experiments running",
-            "Chaos experiments in progress, which cause failures on purpose.",
+            "Chaos experiments in progress. They cause failures on purpose.",
             (Query(f"sum(fusion_experiment_running{{{HERE}}}) or vector(0)", "experiments"),),
             Unit.NUMBER,
             thresholds=(Threshold(1, Colour.BUSY),),
         ),
         Stat(
-            "Answered",
-            "Answered share of the clients' requests that were due, in the selected time range.",
+            "Success rate",
+            "Share of due client requests that got a response in the selected time range.",
             (Query(answered_share("sum", HERE, "$__range"), "answered"),),
             Unit.RATIO,
             absent="No 'clients'",
         ),
         Stat(
             "Longest gap",
-            "Longest time without an answer for any client, since the gateway started (emulated).",
+            "Longest time that any client went without a response since the gateway started "
+            "(emulated).",
             (Query(f"max(fusion_client_longest_gap_seconds{{{HERE}}})", "gap"),),
             Unit.SECONDS,
             absent="No 'clients'",
         ),
         Stat(
             "Failing over",
-            "VMs that were lost and are not running again yet.",
+            "VMs that were lost and haven't restarted yet.",
             (Query(f"sum(fusion_vrm_failovers_under_way{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
             thresholds=ANY_IS_WORTH_A_LOOK,
             absent=NO_VRM,
         ),
         Stat(
-            "Waiting for a restart",
-            "VMs that are fenced and wait for a restart, for capacity or for management.",
+            "Waiting to restart",
+            "Fenced VMs that are waiting for a restart, for capacity or for management.",
             (Query(f"sum(fusion_vrm_restarts_waiting{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
             thresholds=ANY_IS_WORTH_A_LOOK,
             absent=NO_VRM,
         ),
         Stat(
-            "Starts of the VRM",
-            "Number of starts of the VRM; above 1, it has restarted.",
+            "VRM starts",
+            "Number of times the VRM has started. More than 1 means it has restarted.",
             (Query(f"max(fusion_vrm_generation{{{HERE}}})", "starts"),),
             Unit.NUMBER,
             thresholds=(Threshold(2, Colour.WARN),),
@@ -111,7 +112,8 @@ _CLIENTS = PanelRow(
     (
         Lines(
             "Requests by outcome",
-            "Outcomes of the requests of all clients. Unsent ones were due while they waited.",
+            "Outcomes of all client requests. Unsent requests came due while the client was still "
+            "waiting.",
             (
                 Query(
                     f"sum by (outcome) (rate({REQUESTS}{{{HERE}}}[$__rate_interval]))",
@@ -125,7 +127,7 @@ _CLIENTS = PanelRow(
         ),
         Lines(
             "Latency",
-            "Time from a request to its answer, over all clients (emulated seconds).",
+            "Request latency across all clients (emulated seconds).",
             tuple(
                 Query(
                     f"histogram_quantile({quantile}, sum by (le) (rate("
@@ -138,15 +140,16 @@ _CLIENTS = PanelRow(
         ),
         Lines(
             "Availability by client",
-            "Answered share of each client's requests that were due, over the last minutes.",
+            "Share of each client's due requests that got a response, over the last few minutes.",
             (Query(f"client:fusion_availability:ratio{{{HERE}}}", "{{client}}"),),
             Unit.RATIO,
             most=1.0,
             lowest=True,
         ),
         Lines(
-            "Time since the last answer",
-            "Time since each client's last answer (emulated seconds): slopes are outages.",
+            "Time since last response",
+            "Time since each client's last response (emulated seconds). A rising line is an "
+            "outage.",
             (Query(f"fusion_client_answer_age_seconds{{{HERE}}}", "{{client}}"),),
             Unit.SECONDS,
         ),
@@ -160,7 +163,7 @@ _SERVICES = PanelRow(
         OBJECTIVES,
         Lines(
             "Service downtime",
-            "Downtime, weighted by the share of users affected, since the launch (emulated).",
+            "Downtime since the launch, weighted by the share of users affected (emulated).",
             (Query(f"fusion_service_lost_seconds_total{{{HERE}}}", "{{service}}"),),
             Unit.DURATION,
         ),
@@ -173,15 +176,16 @@ _GUEST_CLUSTERS = PanelRow(
     "Guest clusters",
     (
         Lines(
-            "Members of guest clusters",
-            "Members by role. A guest cluster needs an active one, and another one to take over.",
+            "Guest cluster members",
+            "Members by role. A guest cluster needs one active member, and another that can take "
+            "over.",
             (Query(f"fusion_guest_cluster_members{{{HERE}}} > 0", "{{guest_cluster}}: {{state}}"),),
             Unit.NUMBER,
         ),
         Bars(
-            "Takeovers in guest clusters",
-            "Takeovers in the selected time range, also planned ones; where all members write, "
-            "evictions.",
+            "Guest cluster takeovers",
+            "Takeovers in the selected time range, including planned ones. For clusters where all "
+            "members write, this counts evictions.",
             (
                 Query(
                     counted(f"fusion_guest_cluster_takeovers_total{{{HERE}}}", "guest_cluster"),
@@ -199,20 +203,20 @@ _PLATFORM = PanelRow(
     (
         down_now(IN_CLUSTERS_OR_NONE),
         WAITS_BY_CAUSE,
-        downtime_by_cause("Downtime of VMs by cause", OF_VMS),
+        downtime_by_cause("VM downtime by cause", OF_VMS),
         host_states(width=12),
         States(
             "Unresponsive processes",
-            "Times at which processes did not respond to scrapes.",
+            "Periods when processes did not respond to scrapes.",
             (Query(f"1 - (up{{{SCRAPED}}} == 0)", "{{process}}"),),
             Unit.STATE,
-            absent="All have answered",
-            states=(("answers", Colour.GOOD), ("no metrics", Colour.BAD)),
+            absent="All processes responded",
+            states=(("responding", Colour.GOOD), ("no metrics", Colour.BAD)),
         ),
         States(
             "Management and quorum",
-            "Times at which management was down, a host had no quorum, or a host had yet to return "
-            "from a reset by its watchdog. While the VRM is not responding, quorum is unknown.",
+            "Periods when management was down, a host had no quorum, or a host had not yet "
+            "returned from a watchdog reset. Quorum is unknown while the VRM is not responding.",
             (
                 Query(f"fusion_vrm_host_no_quorum{{{IN_CLUSTERS}}}", "{{host}} has no quorum"),
                 Query(
@@ -225,25 +229,26 @@ _PLATFORM = PanelRow(
             Unit.STATE,
             width=24,
             height=6,
-            absent="Neither was lost",
+            absent="No loss of management or quorum",
             states=(("no", Colour.GOOD), ("yes", Colour.BAD)),
         ),
         States(
             "Alerts",
-            "Firing alerts over time, with their subjects; the most urgent count as highest.",
+            "Firing alerts over time, with their subjects. The most urgent rank highest.",
             (Query(firing(), "{{name}} {{about}}"),),
             Unit.STATE,
             width=24,
             height=12,
-            absent="No alert has fired",
+            absent="No alerts have fired",
             states=SEVERITIES,
         ),
         Lines(
             "VMs failing over",
-            "VMs that were lost and are not running again yet.",
+            "VMs that were lost and haven't restarted yet.",
             (
                 Query(
-                    f"count({_RESTARTING}) or 0 * max(fusion_vrm_generation{{{HERE}}})", "under way"
+                    f"count({_RESTARTING}) or 0 * max(fusion_vrm_generation{{{HERE}}})",
+                    "in progress",
                 ),
             ),
             Unit.NUMBER,
@@ -251,7 +256,7 @@ _PLATFORM = PanelRow(
         restarted_vms(HERE),
         Bars(
             "Failovers",
-            "Failovers that ended in the selected time range, by cause and outcome.",
+            "Failovers that finished in the selected time range, by cause and outcome.",
             (
                 Query(
                     counted(f"fusion_vrm_failovers_total{{{HERE}}}", "cause, outcome") + " > 0",
@@ -263,8 +268,8 @@ _PLATFORM = PanelRow(
             absent="None",
         ),
         Bars(
-            "Automatic actions of hosts",
-            "Events that hosts have reported in the selected time range, such as frozen VMs.",
+            "Automatic host actions",
+            "Events reported by hosts in the selected time range, such as frozen VMs.",
             (Query(f"round(sum by (kind) {of_selected_agents(_NOTICES)}) > 0", "{{kind}}"),),
             Unit.NUMBER,
             absent="None",
@@ -282,11 +287,11 @@ def _takeovers(extreme: str) -> str:
 
 
 _PAIRS = PanelRow(
-    "Standbys of the VRM and of arrays",
+    "VRM and array standbys",
     (
         States(
-            "Roles of nodes",
-            "Role of each node over time; gaps show that it did not respond.",
+            "Node roles",
+            "Each node's role over time. Gaps mean that the node was not responding.",
             (
                 Query(
                     f'sum by (node) (fusion_node_state{{{HERE}, state="standby"}})'
@@ -305,20 +310,20 @@ _PAIRS = PanelRow(
         ),
         Bars(
             "Takeovers",
-            "Changes of the active node in the selected time range, planned or not.",
+            "Planned and unplanned changes of the active node in the selected time range.",
             # Both nodes count all since the launch, and one that starts again learns the number.
             (Query(f"{_takeovers('max')} - {_takeovers('min')}", "{{pair}}: {{kind}}"),),
             Unit.NUMBER,
         ),
         Lines(
-            "Lag of standbys",
+            "Standby lag",
             "Age of the oldest transaction that the standby has yet to store (emulated seconds).",
             (Query(f"max by (pair) (fusion_node_lag_seconds{{{HERE}}})", "{{pair}}"),),
             Unit.SECONDS,
         ),
         Lines(
-            "Wait for standbys",
-            "Mean wait of those answers and commands that had to wait for the standby (emulated "
+            "Standby wait time",
+            "Mean delay of responses and commands that had to wait for the standby (emulated "
             "seconds).",
             (
                 Query(
@@ -330,7 +335,7 @@ _PAIRS = PanelRow(
                 ),
             ),
             Unit.SECONDS,
-            absent="Nothing has waited",
+            absent="No waits",
         ),
     ),
     features.STANDBYS,
@@ -342,16 +347,16 @@ _PROTECTED = PanelRow(
         with_unknown_state(
             States(
                 "Protection",
-                "Whether each VM with fault tolerance has a complete standby.",
+                "Whether each FT VM has a fully synced standby.",
                 (Query(f"1 - fusion_vrm_vm_protected{{{HERE}}}", "{{vm_name}}"),),
                 Unit.STATE,
                 states=(("protected", Colour.GOOD), ("unprotected", Colour.WARN)),
             )
         ),
         Lines(
-            "Delay by checkpoints",
-            "Mean time for which answers of protected VMs wait for their standbys (emulated "
-            "seconds); 0 while a VM has none.",
+            "Checkpoint delay",
+            "Mean time that responses from protected VMs wait for the standby (emulated seconds); "
+            "0 while a VM has no standby.",
             (Query(f"fusion_vrm_pair_delay_seconds{{{HERE}}}", "{{vm_name}}"),),
             Unit.SECONDS,
             width=12,
@@ -383,8 +388,8 @@ _SITES = PanelRow(
     "Both sites",
     (
         States(
-            "Roles for groups",
-            "Role of each site for each group; gaps show that its VRM did not respond.",
+            "Site roles by group",
+            "Each site's role for each group. Gaps mean that the site's VRM was not responding.",
             (
                 Query(
                     " or ".join(
@@ -398,8 +403,8 @@ _SITES = PanelRow(
             states=_ROLES,
         ),
         States(
-            "Link between the sites",
-            "Times at which each site had answers from the other one.",
+            "Site link",
+            "Periods when each site could reach the other.",
             (
                 Query(
                     f"1 - ({_at_both_sites('fusion_site_peer_up')})",
@@ -407,11 +412,11 @@ _SITES = PanelRow(
                 ),
             ),
             Unit.STATE,
-            states=(("answers", Colour.GOOD), ("silent", Colour.BAD)),
+            states=(("responding", Colour.GOOD), ("not responding", Colour.BAD)),
         ),
         Lines(
-            "Age of copies",
-            "Time since the last complete copy of each group, and the maximum allowed (emulated).",
+            "Copy age",
+            "Age of each group's last complete copy, and the maximum allowed (emulated).",
             (
                 Query(_at_both_sites("fusion_site_copy_age_seconds"), _GROUP),
                 Query(_at_both_sites("fusion_site_copy_interval_seconds"), "{{group}}: interval"),
@@ -419,8 +424,8 @@ _SITES = PanelRow(
             Unit.DURATION,
         ),
         Lines(
-            "Size of copies",
-            "Data that the last copy of each group has sent, and the size of its volumes.",
+            "Copy size",
+            "Data sent for each group's last copy, and the total size of its volumes.",
             (
                 Query(_at_both_sites("fusion_site_copy_bytes"), f"{_GROUP}: sent"),
                 Query(_at_both_sites("fusion_site_group_bytes"), "{{group}}: volumes"),

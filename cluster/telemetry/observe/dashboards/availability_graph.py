@@ -84,9 +84,10 @@ def _this_vm() -> str:
 
 AVAILABILITY_GRAPH = Shares(
     "Availability",
-    "Share of each service's users who get answers, of client requests that are answered, and of "
-    "the VMs that should run and do. Each point is an average since the one before, so short "
-    "outages show too. Gaps were not measured. Services and clients cover all clusters.",
+    "Share of each service's users being served, of client requests that got a response, and of "
+    "VMs running out of those that should be. Each point is the average since the previous one, "
+    "so short outages are visible. Gaps were not measured. Services and clients cover all "
+    "clusters.",
     (
         Query(_services(), "service {{service}}"),
         Query(answered_share("sum", HERE, "$__rate_interval"), "client requests"),
@@ -101,9 +102,9 @@ AVAILABILITY_GRAPH = Shares(
 
 VM_AVAILABILITY_GRAPH = Shares(
     "Availability",
-    "Share of the time since the point before in which the VM had no outage. A stop by an "
-    "operator is no outage.",
-    (Query(_this_vm(), "without an outage"),),
+    "Share of time since the previous point that the VM was up. Being stopped by an operator "
+    "doesn't count as an outage.",
+    (Query(_this_vm(), "available"),),
     Unit.RATIO,
     height=5,
     absent="Nothing was measured in this time range",

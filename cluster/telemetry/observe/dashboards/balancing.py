@@ -29,7 +29,7 @@ _NUMBERS = PanelRow(
     (
         Stat(
             "Unbalanced clusters",
-            "Clusters that are unbalanced although no move has helped for several plans.",
+            "Unbalanced clusters where DRS has found no useful migration for several plans.",
             (
                 Query(
                     f"sum(fusion_vrm_balancing_unbalanced{{{IN_CLUSTERS}}})"
@@ -43,13 +43,13 @@ _NUMBERS = PanelRow(
         ),
         Stat(
             "Largest imbalance",
-            "Largest difference between the load of a host and the mean of its cluster.",
+            "Largest difference between a host's load and its cluster's mean.",
             (Query(f"max(fusion_vrm_balancing_load_distance_ratio{{{IN_CLUSTERS}}})", "distance"),),
             Unit.RATIO,
             absent=NO_VRM,
         ),
         Stat(
-            "Waiting for an operator",
+            "Awaiting approval",
             "Recommendations that can be applied ('fusion drs recommendations').",
             (
                 Query(
@@ -63,7 +63,7 @@ _NUMBERS = PanelRow(
         ),
         Stat(
             "In progress",
-            "Recommendations that are being carried out.",
+            "Recommendations that are being applied.",
             (
                 Query(
                     f'sum(fusion_vrm_recommendations{{{IN_CLUSTERS}, state="applied"}})',
@@ -74,14 +74,14 @@ _NUMBERS = PanelRow(
             absent=NO_VRM,
         ),
         Stat(
-            "VMs moved",
-            "VMs that balancing and power management have moved in the selected time range.",
+            "VMs migrated",
+            "VMs migrated by DRS and DPM in the selected time range.",
             (Query(counted(f"fusion_vrm_balancing_moves_total{{{IN_CLUSTERS}}}"), "VMs"),),
             Unit.NUMBER,
         ),
         Stat(
             "Last plan",
-            "Time since the last plan of a cluster, the longest of all (emulated).",
+            "Longest time since any cluster's last plan (emulated).",
             (
                 Query(
                     f"max(fusion_vrm_clock_seconds{{{HERE}}} - on (datacenter) group_right ()"
@@ -97,12 +97,12 @@ _NUMBERS = PanelRow(
 )
 
 _LOADS = PanelRow(
-    "Loads",
+    "Load",
     (
         Heat(
             "CPU demand by host",
-            "CPU demand of the VMs as a share of each host's capacity, from idle (green) to full "
-            "(red). Balanced hosts have the same colour; a host that is off has gaps.",
+            "VM CPU demand as a share of each host's capacity, from idle (green) to full (red). "
+            "Balanced hosts have the same colour. Gaps mean that the host was off.",
             (
                 Query(
                     f"fusion_host_cpu_demand_mhz{{{IN_CLUSTERS}}}"
@@ -117,8 +117,8 @@ _LOADS = PanelRow(
         ),
         Lines(
             "CPU ready",
-            "Time that vCPUs wait for capacity, as a share of the CPU time that VMs demand, by "
-            "cluster. Balancing should lower it.",
+            "Time that vCPUs spend waiting for a CPU, as a share of VM CPU demand, by cluster. "
+            "DRS should reduce it.",
             (
                 Query(
                     f"1 - sum by (cluster) (fusion_host_cpu_used_mhz{{{IN_CLUSTERS}}})"
@@ -130,7 +130,7 @@ _LOADS = PanelRow(
         ),
         Bars(
             "VMs with the most CPU ready time",
-            "Emulated time for which vCPUs have waited for capacity in the selected time range.",
+            "Emulated time that vCPUs spent waiting for a CPU in the selected time range.",
             (
                 Query(
                     f"sum by (vm_name) (increase({_READY}{{{IN_CLUSTERS}}}[$__range]))",
@@ -143,12 +143,12 @@ _LOADS = PanelRow(
 )
 
 _MOVES = PanelRow(
-    "Moves",
+    "Migrations",
     (
         Lines(
-            "Spread of loads",
-            "Mean load of the hosts of each cluster, standard deviation, and largest distance from "
-            "the mean, by the criterion that the cluster balances.",
+            "Load spread",
+            "Mean host load in each cluster, its standard deviation, and the largest deviation "
+            "from the mean, by the cluster's DRS criterion.",
             tuple(
                 Query(
                     f"fusion_vrm_balancing_load_{name}_ratio{{{IN_CLUSTERS}}}",
@@ -159,8 +159,8 @@ _MOVES = PanelRow(
             Unit.RATIO,
         ),
         Bars(
-            "Moves by reason",
-            "VMs that were moved in the selected time range.",
+            "Migrations by reason",
+            "VMs migrated in the selected time range.",
             (
                 Query(
                     counted(f"fusion_vrm_balancing_moves_total{{{IN_CLUSTERS}}}", "reason"),
@@ -171,8 +171,9 @@ _MOVES = PanelRow(
         ),
         Stat(
             "Gain and cost",
-            "CPU time that VMs gain by the moves of the selected time range until the next plan, "
-            "lose on busier hosts, and lose by the migrations, as forecast (emulated seconds).",
+            "Forecast effect of migrations in the selected time range: the CPU time that VMs gain "
+            "until the next plan, lose on busier hosts, and lose while migrating (emulated "
+            "seconds).",
             tuple(
                 Query(counted(f"fusion_vrm_balancing_{name}_seconds_total{{{IN_CLUSTERS}}}"), name)
                 for name in ("gain", "loss", "cost")
@@ -183,8 +184,8 @@ _MOVES = PanelRow(
         ),
         Bars(
             "Recommendations",
-            "Recommendations that have ended in the selected time range. Expired recommendations "
-            "were outdated, or were dropped by a later plan.",
+            "Recommendations that finished in the selected time range. Expired ones were "
+            "outdated, or replaced by a later plan.",
             (
                 Query(
                     counted(f"fusion_vrm_recommendations_ended_total{{{IN_CLUSTERS}}}", "outcome"),
@@ -209,8 +210,8 @@ _MOVES = PanelRow(
             height=6,
         ),
         Bars(
-            "Hosts switched",
-            "Hosts that power management has switched on or off in the selected time range.",
+            "DPM power actions",
+            "Hosts powered on or off by DPM in the selected time range.",
             (
                 Query(
                     counted(f"fusion_vrm_power_switches_total{{{IN_CLUSTERS}}}", "action, reason"),
@@ -226,12 +227,12 @@ _MOVES = PanelRow(
 )
 
 _POWER = PanelRow(
-    "Power management",
+    "Power management (DPM)",
     (
         Lines(
             "Hosts on and off",
-            "Hosts in use, hosts that boot, hosts on standby, which power management has switched "
-            "off, and others that are off.",
+            "Hosts that are in use, booting, on standby (powered off by DPM), or off for other "
+            "reasons.",
             (
                 Query(f'sum(fusion_vrm_hosts{{{IN_CLUSTERS}, state="normal"}})', "in use"),
                 Query(f'sum(fusion_vrm_hosts{{{IN_CLUSTERS}, state="booting"}})', "booting"),
@@ -253,7 +254,7 @@ _POWER = PanelRow(
         ),
         Lines(
             "Power",
-            "Power that hosts draw, by cluster, where their power curves are known.",
+            "Power draw by cluster, for hosts that have a power curve.",
             (
                 Query(
                     f"sum by (cluster) (fusion_host_power_watts{{{IN_CLUSTERS}}})",
@@ -261,12 +262,12 @@ _POWER = PanelRow(
                 ),
             ),
             Unit.WATTS,
-            absent="Needs 'power' of hosts in the datacenter file",
+            absent="Needs 'power' on hosts in the datacenter file",
         ),
         Lines(
             "Hibernation",
-            "Hibernated VMs, which need no host, and the VMs of all clusters that are overdue to "
-            "hibernate or to wake by their plans.",
+            "Hibernated VMs, which don't need a host, and VMs in any cluster that are overdue for "
+            "a scheduled hibernation or wake-up.",
             (
                 Query(f'sum(fusion_vrm_vms{{{IN_CLUSTERS}, state="hibernated"}})', "hibernated"),
                 Query(f"sum by (action) (fusion_vrm_vms_due{{{HERE}}})", "to {{action}}"),
@@ -278,16 +279,16 @@ _POWER = PanelRow(
 )
 
 _UNBALANCED = Annotation(
-    "Balancing does not help",
+    "DRS can't balance",
     f'ALERTS{{{HERE}, alertname="FusionClusterUnbalanced", alertstate="firing"}}',
     Colour.WARN,
-    "{{cluster}} is unbalanced, and no move helps",
+    "{{cluster}} is unbalanced, and no migration would help",
 )
 
 BALANCING = Dashboard(
     "balancing",
-    "Balancing",
-    "Loads of hosts, moves with their reasons, their effect, and power management.",
+    "DRS",
+    "Host load, DRS migrations with their reasons and effects, and power management.",
     (variables.DATACENTER, variables.CLUSTERS),
     (_NUMBERS, _LOADS, _MOVES, _POWER),
     (*FAULTS, _UNBALANCED),

@@ -32,10 +32,10 @@ def _count(metric: str, states: str) -> str:
 
 CLUSTERS_NOW = Table(
     "Clusters",
-    "Use and commitment of the powered hosts of each cluster. A cluster survives a host if HA "
-    "could restart all its VMs with HA after the loss of any one; that can be a minute old.",
+    "Usage and commitment of each cluster's powered-on hosts. A cluster survives a host loss if "
+    "HA could restart all HA VMs after losing any one host. That result can be up to a minute old.",
     (
-        Column(_TOLERANCE, "survives a host", states=_ANSWERS),
+        Column(_TOLERANCE, "survives host loss", states=_ANSWERS),
         Column(_count("fusion_vrm_hosts", "normal"), "hosts in use"),
         Column(_count("fusion_vrm_hosts", FAILED_STATES), "failed", thresholds=ANY_IS_BAD),
         Column(_count("fusion_vrm_vms", "running|migrating"), "VMs"),
@@ -48,22 +48,22 @@ CLUSTERS_NOW = Table(
     height=5,
     absent=NO_VRM,
     labels=("cluster",),
-    order=("-survives a host",),
-    widths={"failed": 80, "VMs": 80, "survives a host": 135, "memory committed": 160},
+    order=("-survives host loss",),
+    widths={"failed": 80, "VMs": 80, "survives host loss": 155, "memory committed": 160},
 )
 
 CLUSTER_HISTORY = (
     Lines(
         "Utilisation by cluster",
-        "Shares of the processors and of the physical memory of each cluster that VMs use.",
+        "Share of each cluster's CPU and physical memory that VMs are using.",
         (Query(_CPU_USE, "{{cluster}} CPU"), Query(_MEMORY_USE, "{{cluster}} memory")),
         Unit.RATIO,
         most=1.0,
     ),
     Lines(
         "Commitment by cluster",
-        "vCPUs as a share of the cores of each cluster, and the memory of VMs as a share of its "
-        "physical memory. Above 100 %, it is overcommitted.",
+        "vCPUs relative to each cluster's cores, and VM memory relative to its physical memory. "
+        "Above 100 %, the cluster is overcommitted.",
         (
             Query(_VCPUS_PER_CORE, "{{cluster}} vCPUs"),
             Query(_MEMORY_COMMITMENT, "{{cluster}} memory"),
@@ -72,11 +72,11 @@ CLUSTER_HISTORY = (
     ),
     with_unknown_state(
         States(
-            "Survives the loss of a host",
-            "Whether HA could restart all VMs with HA of a cluster after the loss of any one host.",
+            "Survives a host loss",
+            "Whether HA could restart all of a cluster's HA VMs after losing any one host.",
             (Query(_TOLERANCE, "{{cluster}}"),),
             Unit.STATE,
-            absent="No cluster has VMs with HA, or the VRM does not respond",
+            absent="No cluster has HA VMs, or the VRM is not responding",
             states=_ANSWERS,
         )
     ),

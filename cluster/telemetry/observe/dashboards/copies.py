@@ -18,14 +18,14 @@ _AGES = (
     f"{_named('fusion_datastore_copy_age_seconds', 'datastore')}"
     f" or {_named('fusion_site_copy_age_seconds', 'group')}"
 )
-_NONE = "No copy is complete, or the VRM does not respond"
+_NONE = "No complete copy, or the VRM is not responding"
 
 COPIES = PanelRow(
     "Copies",
     (
         Table(
-            "Ages of copies",
-            "Most time whose writes a failover would lose now (emulated), and the VMs of "
+            "Current copy age",
+            "How far back a failover would lose writes right now (emulated), and the VMs on "
             "replicated datastores that have no copy.",
             (
                 Column(_AGES, "age", Unit.DURATION),
@@ -41,8 +41,9 @@ COPIES = PanelRow(
             titles={"copy": "copy of"},
         ),
         Lines(
-            "Ages of copies over time",
-            "Age of the oldest copy that a failover would use. It grows while copies fail.",
+            "Copy age over time",
+            "Age of the oldest copy that a failover would use. It grows while replication is "
+            "failing.",
             (Query(_AGES, "{{copy}}"),),
             Unit.DURATION,
             absent=_NONE,

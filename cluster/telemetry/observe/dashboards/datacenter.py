@@ -69,7 +69,7 @@ _OVERVIEW = PanelRow(
         ),
         Stat(
             "Host failures",
-            "Hosts that are silent, cut off or dead.",
+            "Hosts that are not responding, cut off or dead.",
             (
                 Query(
                     f'sum(fusion_vrm_hosts{{{IN_CLUSTERS}, state=~"{FAILED_STATES}"}})',
@@ -83,7 +83,7 @@ _OVERVIEW = PanelRow(
         ),
         Stat(
             "VMs running",
-            "VMs with a running guest, also while they migrate, in the VRM's records.",
+            "VMs with a running guest according to the VRM, including migrating ones.",
             (Query(f'sum(fusion_vrm_vms{{{IN_CLUSTERS}, state=~"running|migrating"}})', "VMs"),),
             Unit.NUMBER,
             width=3,
@@ -91,8 +91,8 @@ _OVERVIEW = PanelRow(
         ),
         Stat(
             "VMs lost or frozen",
-            "VMs that should run, but are frozen, silent, restarting, off after a failure, or "
-            "without the VMs that their guests need.",
+            "VMs that should be running, but are frozen, not responding, restarting, off after a "
+            "failure, or waiting for VMs that their guests depend on.",
             (
                 Query(
                     f"count(max by (vm) (fusion_vrm_vm_down{{{IN_CLUSTERS}}}))"
@@ -107,7 +107,7 @@ _OVERVIEW = PanelRow(
         ),
         Stat(
             "CPU",
-            "Share of the capacity of all powered hosts that VMs use.",
+            "Share of all powered-on hosts' CPU capacity that VMs are using.",
             (
                 Query(
                     f"sum(fusion_host_cpu_used_mhz{{{IN_CLUSTERS}}})"
@@ -118,26 +118,26 @@ _OVERVIEW = PanelRow(
             Unit.RATIO,
             thresholds=FULLNESS,
             width=3,
-            absent="No host",
+            absent="No hosts",
         ),
         Stat(
             "Memory",
-            "Share of the memory of all powered hosts that VMs hold.",
+            "Share of all powered-on hosts' memory that is allocated to VMs.",
             (
                 Query(
                     f"sum(fusion_host_memory_used_bytes{{{IN_CLUSTERS}}})"
                     f" / sum(fusion_host_memory_bytes{{{IN_CLUSTERS}}})",
-                    "held",
+                    "allocated",
                 ),
             ),
             Unit.RATIO,
             thresholds=FULLNESS,
             width=3,
-            absent="No host",
+            absent="No hosts",
         ),
         Stat(
             "Alerts firing",
-            "Alert rules of this datacenter that are firing.",
+            "Alerts that are firing in this datacenter.",
             (Query(f"count({_FIRING}) or vector(0)", "alerts"),),
             Unit.NUMBER,
             thresholds=ANY_IS_WORTH_A_LOOK,
@@ -145,7 +145,7 @@ _OVERVIEW = PanelRow(
         ),
         Stat(
             "Emulated time",
-            "Emulated seconds per second. Time that is paused or slow causes no alert.",
+            "Emulated seconds per real second. Paused or slow time doesn't trigger alerts.",
             (Query(f"{HELD_TIME} or on () {_RUNNING_TIME}", "{{time}}"),),
             Unit.SPEED,
             width=3,
@@ -172,7 +172,7 @@ _STATES = PanelRow(
     (
         Lines(
             "Hosts by state",
-            "Number of hosts in each state; states without hosts are omitted.",
+            "Number of hosts in each state. Empty states are omitted.",
             (
                 Query(
                     with_words(f"sum by (state) (fusion_vrm_hosts{{{IN_CLUSTERS}}}) > 0"),
@@ -185,7 +185,7 @@ _STATES = PanelRow(
         ),
         Lines(
             "VMs by state",
-            "Number of VMs in each state; states without VMs are omitted.",
+            "Number of VMs in each state. Empty states are omitted.",
             (Query(f"sum by (state) (fusion_vrm_vms{{{IN_CLUSTERS}}}) > 0", "{{state}}"),),
             Unit.NUMBER,
             stacked=True,
@@ -201,7 +201,7 @@ _CAPACITY = PanelRow(
     (
         Lines(
             "CPU capacity",
-            "Capacity of hosts for VMs, demand of guests, and use. Demand above use means that "
+            "Host capacity available to VMs, guest demand, and usage. If demand exceeds usage, "
             "hosts are short of capacity or VMs have limits.",
             (
                 Query(f"sum(fusion_host_cpu_capacity_mhz{{{IN_CLUSTERS}}}) * 1e6", "capacity"),
@@ -212,17 +212,17 @@ _CAPACITY = PanelRow(
         ),
         Lines(
             "Memory capacity",
-            "Memory of hosts for VMs, and memory that VMs hold.",
+            "Host memory available to VMs, and memory allocated to them.",
             (
                 Query(f"sum(fusion_host_memory_bytes{{{IN_CLUSTERS}}})", "capacity"),
-                Query(f"sum(fusion_host_memory_used_bytes{{{IN_CLUSTERS}}})", "held"),
+                Query(f"sum(fusion_host_memory_used_bytes{{{IN_CLUSTERS}}})", "allocated"),
             ),
             Unit.BYTES,
         ),
         *CLUSTER_HISTORY,
         Bars(
             "Utilisation by rack",
-            "Current CPU utilisation of each rack, over powered hosts.",
+            "Current CPU utilisation of each rack's powered-on hosts.",
             (
                 Query(
                     f"sum by (rack) (fusion_host_cpu_used_mhz{{{IN_CLUSTERS}}}"
@@ -234,7 +234,7 @@ _CAPACITY = PanelRow(
             ),
             Unit.RATIO,
             thresholds=FULLNESS,
-            absent="No host answers",
+            absent="No hosts are responding",
         ),
     ),
 )
@@ -244,7 +244,7 @@ _HEAT = PanelRow(
     (
         Heat(
             "CPU utilisation by host",
-            "A row per host, from idle (green) to full (red). A host that is off has gaps.",
+            "One row per host, from idle (green) to full (red). Gaps mean that the host was off.",
             (Query(f"host:fusion_cpu_utilisation:ratio{{{IN_CLUSTERS}}}", "{{host}}"),),
             Unit.RATIO,
             height=10,
@@ -252,23 +252,24 @@ _HEAT = PanelRow(
         ),
         Heat(
             "Memory utilisation by host",
-            "A row per host, from empty (green) to full (red). A host that is off has gaps.",
+            "One row per host, from empty (green) to full (red). Gaps mean that the host was off.",
             (Query(f"host:fusion_memory_utilisation:ratio{{{IN_CLUSTERS}}}", "{{host}}"),),
             Unit.RATIO,
             height=10,
             most=1.0,
         ),
         Bars(
-            "Hottest hosts",
-            "Current CPU utilisation of hosts.",
+            "Busiest hosts",
+            "Current host CPU utilisation.",
             (Query(f"host:fusion_cpu_utilisation:ratio{{{IN_CLUSTERS}}}", "{{host}}"),),
             Unit.RATIO,
             thresholds=FULLNESS,
-            absent="No host answers",
+            absent="No hosts are responding",
         ),
         Lines(
-            "Hosts short of reservations",
-            "1 where a host cannot provide its VMs' reservations: a fault reduced its capacity.",
+            "Hosts with unmet reservations",
+            "1 if a host cannot meet its VMs' reservations because a fault has reduced its "
+            "capacity.",
             (Query(f"fusion_host_cpu_short_of_reservations{{{IN_CLUSTERS}}}", "{{host}}"),),
             Unit.NUMBER,
         ),
@@ -283,12 +284,12 @@ _ALARM_LEVELS = (
 )
 
 _CONTROL = PanelRow(
-    "Control",
+    "Control plane",
     (
         Lines(
-            "Lateness of heartbeats",
-            "Delay of heartbeats at the VRM beyond one interval after the previous one (emulated "
-            "seconds): median and 99th percentile.",
+            "Heartbeat delay",
+            "How late heartbeats reach the VRM, beyond one interval after the previous one: "
+            "median and 99th percentile (emulated seconds).",
             tuple(
                 Query(
                     f"histogram_quantile({quantile}, sum by (le) (rate("
@@ -301,7 +302,7 @@ _CONTROL = PanelRow(
         ),
         Lines(
             "Events",
-            "Events that the VRM records, by severity ('fusion events' lists them).",
+            "Events recorded by the VRM, by severity ('fusion events' lists them).",
             (
                 Query(
                     "sum by (severity)"
@@ -322,7 +323,7 @@ _CONTROL = PanelRow(
         ),
         Lines(
             "Active alarms",
-            "Number of the VRM's active alarms, by level ('fusion alarm list').",
+            "Active VRM alarms, by level ('fusion alarm list').",
             (Query(f"fusion_vrm_alarms{{{HERE}}}", "{{level}}"),),
             Unit.NUMBER,
             height=11,
@@ -330,8 +331,8 @@ _CONTROL = PanelRow(
             stacked=True,
         ),
         Lines(
-            "Requests of the VRM",
-            "Requests that agents' processes executed, by kind and outcome.",
+            "VRM requests",
+            "Requests executed by agents, by kind and outcome.",
             (
                 Query(
                     f"{_REQUEST_RATES} and sum by (kind, outcome)"  # most kinds never occur
@@ -342,7 +343,7 @@ _CONTROL = PanelRow(
             ),
             Unit.PER_SECOND,
             width=24,
-            absent="The VRM has sent none in this time",
+            absent="No requests in this time range",
         ),
     ),
 )
@@ -353,14 +354,14 @@ _EMULATOR = PanelRow(
     "Emulator",
     (
         Lines(
-            "Speed of time",
-            "Emulated seconds per second, and the limit that is set ('fusion time').",
-            (Query(_SPEED, "reached"), Query(f"fusion_time_speed_limit{{{HERE}}}", "limit")),
+            "Emulation speed",
+            "Emulated seconds per real second, and the configured limit ('fusion time').",
+            (Query(_SPEED, "actual"), Query(f"fusion_time_speed_limit{{{HERE}}}", "limit")),
             Unit.SPEED,
         ),
         Lines(
-            "Time stands still",
-            "Share of the wall clock's time in which no emulated time passes, by cause.",
+            "Time paused",
+            "Share of wall-clock time during which emulated time is stopped, by cause.",
             (
                 Query(
                     f"rate(fusion_time_waited_seconds_total{{{HERE}}}[$__rate_interval])",
@@ -373,8 +374,8 @@ _EMULATOR = PanelRow(
             stacked=True,
         ),
         Lines(
-            "CPU usage of the emulator",
-            "Busy CPUs of the real machines, by role.",
+            "Emulator CPU usage",
+            "Busy CPUs on the real machines, by role.",
             (
                 Query(
                     'sum by (role) (rate(process_cpu_seconds_total{job="fusion-$datacenter"}'
@@ -387,9 +388,9 @@ _EMULATOR = PanelRow(
             absent=_LAUNCHED,
         ),
         Lines(
-            "Delay of sent heartbeats",
-            "Delay with which agents' processes send heartbeats, 99th percentile (emulated "
-            "seconds). If it grows, the machine is overloaded.",
+            "Heartbeat send delay",
+            "How late agents send heartbeats, 99th percentile (emulated seconds). If this grows, "
+            "the machine is overloaded.",
             (
                 Query(
                     "histogram_quantile(0.99, sum by (agent, le) (rate("
@@ -399,7 +400,7 @@ _EMULATOR = PanelRow(
                 ),
             ),
             Unit.SECONDS,
-            absent="No agent has answered two scrapes",
+            absent="No agent has been scraped twice yet",
         ),
     ),
 )
@@ -407,7 +408,7 @@ _EMULATOR = PanelRow(
 DATACENTER = Dashboard(
     "datacenter",
     "Datacenter",
-    "Availability, what is wrong now, hosts and VMs, capacity, the VRM and the emulator.",
+    "Availability, current problems, hosts and VMs, capacity, the VRM and the emulator.",
     (variables.DATACENTER, variables.CLUSTERS),
     (_OVERVIEW, SERVICES_NOW, _FLEET, COPIES, _STATES, _CAPACITY, _HEAT, _CONTROL, _EMULATOR),
     FAULTS,

@@ -123,9 +123,9 @@ def _with_ways(found: str) -> str:
 
 ALERTS_NOW = GroupedTable(
     "Alerts",
-    "Firing alerts and lasting alarms of the VRM, with causes before symptoms. Below them are "
-    "the alerts that have ended in the last five minutes. A name leads to its section of the "
-    "manual, and its subjects to the dashboard of the first one.",
+    "Firing alerts and active VRM alarms, with causes listed before symptoms, followed by alerts "
+    "that resolved in the last five minutes. Click an alert for its section of the manual, or its "
+    "subjects for the first one's dashboard.",
     (
         Column(
             _with_ways(_with_roles(_firing_and_ended())),
@@ -135,7 +135,7 @@ ALERTS_NOW = GroupedTable(
     ),
     width=24,
     height=7,
-    absent="No alert in the last five minutes",
+    absent="No alerts in the last five minutes",
     labels=("name", "shows", "about", "trigger"),
     listed=("about", "trigger"),
     hidden=(*WAY, "section", "place"),
@@ -145,5 +145,5 @@ ALERTS_NOW = GroupedTable(
         "about": TO_CAUSE,
     },
     widths={"name": 240, "shows": 90, "severity": 90},
-    titles={"name": "alert", "shows": "role", "trigger": "outage began with"},
+    titles={"name": "alert", "shows": "role", "trigger": "outage trigger"},
 )

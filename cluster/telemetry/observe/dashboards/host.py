@@ -20,9 +20,9 @@ from cluster.telemetry.observe.queries import (
 from cluster.telemetry.observe.tables import Column, Table
 from cluster.telemetry.observe.vm_states import vms_now
 
-_OFF = "The host is off, or does not respond"
-_NOT_HERE = "Not on this host"
-_NO_VM = "No VM has run on the host in this time"
+_OFF = "The host is off or not responding"
+_NOT_HERE = "Not available on this host"
+_NO_VM = "No VMs ran on this host in this time range"
 
 
 def _disk_operations(what: str) -> Query:
@@ -39,7 +39,7 @@ _OVERVIEW = PanelRow(
     (
         Lines(
             "CPU",
-            "Capacity of the host for VMs, the demand of its guests before limits, and their use.",
+            "Host capacity available to VMs, guest demand before limits, and usage.",
             tuple(
                 Query(f"fusion_host_cpu_{what}_mhz{{{OF_HOST}}} * 1e6", what)
                 for what in ("capacity", "demand", "used")
@@ -50,10 +50,10 @@ _OVERVIEW = PanelRow(
         ),
         Lines(
             "Memory",
-            "Memory of the host for VMs, and memory that they hold.",
+            "Host memory available to VMs, and memory allocated to them.",
             (
                 Query(f"fusion_host_memory_bytes{{{OF_HOST}}}", "capacity"),
-                Query(f"fusion_host_memory_used_bytes{{{OF_HOST}}}", "held"),
+                Query(f"fusion_host_memory_used_bytes{{{OF_HOST}}}", "allocated"),
             ),
             Unit.BYTES,
             height=6,
@@ -61,29 +61,29 @@ _OVERVIEW = PanelRow(
         ),
         Lines(
             "Network",
-            "Data that the host sends and receives over all its uplinks, per emulated second.",
+            "Data sent and received over all of the host's uplinks, per emulated second.",
             tuple(
                 Query(f"8 * sum(fusion_uplink_{what}_bytes_per_second{{{OF_HOST}}})", what)
                 for what in ("sent", "received")
             ),
             Unit.BITS_PER_SECOND,
             height=6,
-            absent="The host has reported no uplink in this time",
+            absent="No uplinks reported in this time range",
             needs=features.NETWORKS,
         ),
         Lines(
             "Disk",
-            "Reads and writes a second that the host's guests demand and get.",
+            "Reads and writes per second that the host's guests demand and get.",
             (_disk_operations("wanted"), _disk_operations("served")),
             Unit.PER_SECOND,
             height=6,
-            absent="No VM with a disk load has run on the host in this time",
+            absent="No VMs with disk load ran on this host in this time range",
             needs=features.DISK_LOAD,
         ),
         HOST_STATE,
         Table(
             "Hardware",
-            "Constant properties of the host.",
+            "The host's fixed properties.",
             (
                 Column(
                     f"fusion_host_memory_bytes{{{OF_HOST}}}"
@@ -97,18 +97,18 @@ _OVERVIEW = PanelRow(
             labels=("cluster", "rack", "cores", "core_mhz", "cpu_generation"),
             widths={"cores": 70, "core_mhz": 70, "memory": 90},
         ),
-        vms_now("VMs of the host", OF_HOST, "No VM is on the host, or the host does not respond"),
+        vms_now("VMs on this host", OF_HOST, "No VMs on this host, or it is not responding"),
         Lines(
-            "Age of the last heartbeat",
-            "Time since the last heartbeat while it is in use (emulated seconds). It stays "
-            "below one interval if heartbeats are punctual.",
+            "Heartbeat age",
+            "Time since the last heartbeat, while the host is in use (emulated seconds). It stays "
+            "below one interval if heartbeats arrive on time.",
             (Query(f"host:fusion_heartbeat_age:seconds{{{OF_HOST}}}", "{{host}}"),),
             Unit.SECONDS,
             absent=_OFF,
         ),
         Lines(
             "VMs",
-            "VMs on the host, except stopped ones.",
+            "VMs on the host, excluding stopped ones.",
             (Query(f"fusion_host_vms{{{OF_HOST}}}", "{{host}}"),),
             Unit.NUMBER,
             absent=_OFF,
@@ -121,7 +121,7 @@ _UTILISATION = PanelRow(
     (
         Lines(
             "CPU utilisation",
-            "Share of the host's capacity that its VMs use.",
+            "Share of the host's CPU capacity that its VMs are using.",
             (Query(f"host:fusion_cpu_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
             Unit.RATIO,
             most=1.0,
@@ -129,7 +129,7 @@ _UTILISATION = PanelRow(
         ),
         Lines(
             "Memory utilisation",
-            "Share of the host's memory that its VMs hold.",
+            "Share of the host's memory that is allocated to its VMs.",
             (Query(f"host:fusion_memory_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
             Unit.RATIO,
             most=1.0,
@@ -137,7 +137,7 @@ _UTILISATION = PanelRow(
         ),
         Heat(
             "CPU usage by VM",
-            "A row per VM of the host: its CPU usage, compared with the busiest VM.",
+            "One row per VM on the host, showing its CPU usage relative to the busiest VM.",
             (
                 Query(
                     f"max by (vm_name) (fusion_vm_cpu_used_mhz{{{OF_HOST}}}) * 1e6",
@@ -149,7 +149,7 @@ _UTILISATION = PanelRow(
         ),
         Lines(
             "CPU ready",
-            "Share of time that the vCPUs of the host's VMs wait for capacity.",
+            "Share of time that vCPUs on this host spend waiting for a CPU.",
             (
                 Query(
                     emulated_rate(f"fusion_vm_cpu_ready_seconds_total{{{OF_HOST}}}")
@@ -168,7 +168,7 @@ _OVERCOMMIT = PanelRow(
     (
         Lines(
             "Physical memory in use",
-            "Share of the physical memory that the VMs of overcommitted hosts use.",
+            "Share of physical memory used by VMs on overcommitted hosts.",
             (
                 Query(
                     f"fusion_host_frames_used_bytes{{{OF_HOST}}}"
@@ -182,7 +182,7 @@ _OVERCOMMIT = PanelRow(
         ),
         Lines(
             "Reclaimed memory",
-            "Memory that overcommitted hosts take from their VMs, by mechanism.",
+            "Memory that overcommitted hosts reclaim from their VMs, by mechanism.",
             (
                 Query(
                     f"fusion_host_memory_reclaimed_bytes{{{OF_HOST}}}",
@@ -194,8 +194,7 @@ _OVERCOMMIT = PanelRow(
         ),
         Lines(
             "Time lost by guests",
-            "Share of its time that the slowest VM of the host loses, since memory "
-            "was taken from it.",
+            "Share of time that the host's slowest VM loses because its memory was reclaimed.",
             (
                 Query(
                     f"max by (host) (fusion_vm_memory_lost_ratio{{{OF_HOST}}})",
@@ -213,8 +212,8 @@ _NUMA = PanelRow(
     "NUMA",
     (
         Lines(
-            "Demand on NUMA nodes",
-            "CPU demand as a share of the capacity of each NUMA node, on hosts that have several.",
+            "NUMA node demand",
+            "CPU demand as a share of each NUMA node's capacity, on hosts with several nodes.",
             (
                 Query(
                     f"fusion_host_numa_cpu_demand_mhz{{{OF_HOST}}}"
@@ -227,8 +226,8 @@ _NUMA = PanelRow(
         ),
         Lines(
             "Time lost to remote memory",
-            "Share of its CPU time for which the slowest VM of the host waits for memory of other "
-            "NUMA nodes, or memory that others use.",
+            "Share of CPU time that the host's slowest VM spends waiting for remote or contended "
+            "memory.",
             (
                 Query(
                     f"max by (host) (fusion_vm_numa_lost_ratio{{{OF_HOST}}})",
@@ -247,7 +246,7 @@ _GPUS = PanelRow(
     (
         Lines(
             "GPUs",
-            "GPUs that VMs demand and get, by use: shared, or passed through to one VM each.",
+            "GPUs that VMs demand and get, by mode: shared, or passed through to a single VM.",
             (
                 Query(f"fusion_vrm_host_gpus_wanted{{{OF_HOST}}}", "{{use}} demanded"),
                 Query(f"fusion_vrm_host_gpus_used{{{OF_HOST}}}", "{{use}} used"),

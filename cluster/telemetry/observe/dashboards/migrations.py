@@ -59,23 +59,23 @@ _COUNTS = PanelRow(
         ),
         Stat(
             "Waiting",
-            "Migrations that wait for a slot of a host or of their cluster.",
+            "Migrations waiting for a host or cluster slot.",
             (Query(f"sum(fusion_vrm_migrations_waiting{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
             width=6,
             absent=NO_VRM,
         ),
         Stat(
-            "Moved",
-            "Migrations that ended at their destination in the selected time range.",
+            "Succeeded",
+            "Migrations that completed successfully in the selected time range.",
             (Query(counted(f'fusion_vrm_migrations_total{{{HERE}, outcome="moved"}}'), "VMs"),),
             Unit.NUMBER,
             width=6,
         ),
         Stat(
-            "Stayed",
-            "Migrations that failed or were cancelled in the selected time range: their VMs stay "
-            "on their hosts.",
+            "Not migrated",
+            "Migrations that failed or were cancelled in the selected time range. Their VMs "
+            "stayed on the source host.",
             (Query(counted(f'fusion_vrm_migrations_total{{{HERE}, outcome!="moved"}}'), "VMs"),),
             Unit.NUMBER,
             width=6,
@@ -94,7 +94,7 @@ _ENDED = PanelRow(
             _quantiles("fusion_migration_duration_seconds"),
             Unit.SECONDS,
             width=12,
-            absent="None moved",
+            absent="None migrated",
         ),
         Stat(
             "Downtime",
@@ -103,15 +103,15 @@ _ENDED = PanelRow(
             _quantiles("fusion_migration_downtime_seconds"),
             Unit.SECONDS,
             width=12,
-            absent="None moved",
+            absent="None migrated",
         ),
         Table(
             "Latest migrations",
-            f"The last {LATEST_MIGRATIONS} migrations that have ended, however short they were, "
-            "with the time since (emulated). Of equal ones, only the last is listed.",
+            f"The last {LATEST_MIGRATIONS} finished migrations, however short, and how long ago "
+            "they finished (emulated). Identical migrations are listed once, with the latest time.",
             (Column(f"{NOW} - {_of_migrations('ended_seconds')}", "ago", Unit.DURATION),),
             width=24,
-            absent="None has ended, or the VRM does not respond",
+            absent="No finished migrations, or the VRM is not responding",
             labels=("vm_name", "source", "destination", "outcome"),
             order=("ago",),
             links={"source": TO_HOST, "destination": TO_HOST},
@@ -119,7 +119,7 @@ _ENDED = PanelRow(
     ),
 )
 
-_NONE = "No scrape has seen a migration in this time"
+_NONE = "No scrape caught a migration in this time range"
 _MOVING = "{{vm_name}} to {{destination}}"
 
 _UNDER_WAY = PanelRow(
@@ -127,33 +127,33 @@ _UNDER_WAY = PanelRow(
     (
         Lines(
             "Left to send",
-            "Memory that is left to send in the current round; it falls from round to round if the "
-            "migration converges.",
+            "Memory left to send in the current round. It falls with each round if the migration "
+            "is converging.",
             (Query(_of_migrations("remaining_bytes"), _MOVING),),
             Unit.BYTES,
             absent=_NONE,
         ),
         Lines(
-            "Sent and overwritten",
-            "Memory that the source sends, and memory that the guest overwrites (per emulated "
-            "second). If the guest writes as fast, the migration does not converge.",
+            "Sent and dirtied",
+            "Memory sent by the source, and memory dirtied by the guest (per emulated second). If "
+            "the guest dirties it just as fast, the migration won't converge.",
             (
                 Query(_of_migrations("rate_bytes_per_second"), f"{_MOVING}: sent"),
-                Query(_of_migrations("dirty_bytes_per_second"), f"{_MOVING}: written"),
+                Query(_of_migrations("dirty_bytes_per_second"), f"{_MOVING}: dirtied"),
             ),
             Unit.BYTES_PER_SECOND,
             absent=_NONE,
         ),
         Lines(
             "Rounds",
-            "Current round of pages of each migration.",
+            "Each migration's current pre-copy round.",
             (Query(_of_migrations("round"), _MOVING),),
             Unit.NUMBER,
             absent=_NONE,
         ),
         Lines(
-            "Guests slowed down",
-            "Share by which a guest is slowed down to let its migration end.",
+            "Guest throttling",
+            "How much each guest is throttled so that its migration can finish.",
             (Query(_of_migrations("throttle_ratio"), _MOVING),),
             Unit.RATIO,
             most=1.0,
@@ -166,9 +166,9 @@ _TRAFFIC = PanelRow(
     "Traffic",
     (
         Lines(
-            "On the migration network",
-            "Guest memory that agents copy, and what is left of it on the network once zero pages "
-            "are skipped and the rest is compressed (per emulated second).",
+            "Migration network traffic",
+            "Guest memory copied by agents, and the resulting network traffic after skipping zero "
+            "pages and compressing the rest (per emulated second).",
             tuple(
                 Query(_sent(kind), name) for kind, name in (("raw", "memory"), ("wire", "network"))
             ),
@@ -176,7 +176,7 @@ _TRAFFIC = PanelRow(
         ),
         Lines(
             "By agent",
-            "Migrations in progress at the hosts of each process, by direction.",
+            "Migrations in progress on each agent's hosts, by direction.",
             (
                 Query(
                     f"sum by (agent, direction) (fusion_migrations_under_way{{{HERE}}}"
@@ -194,14 +194,15 @@ _ROLLS = PanelRow(
     (
         Lines(
             "Hosts to patch",
-            "Hosts that the rolling maintenance in progress has rebooted, and those that remain.",
+            "Hosts already rebooted by the current rolling maintenance, and hosts remaining.",
             (Query(f"fusion_vrm_roll_hosts{{{IN_CLUSTERS}}}", "{{cluster}}: {{state}}"),),
             Unit.NUMBER,
             absent=NO_VRM,
         ),
         Lines(
             "Without failover reserve",
-            "1 while a cluster in rolling maintenance lacks the room or the vote for a failure.",
+            "1 while a cluster in rolling maintenance doesn't have the capacity or the votes to "
+            "survive a failure.",
             (Query(f"fusion_vrm_roll_without_reserve{{{IN_CLUSTERS}}}", "{{cluster}}"),),
             Unit.NUMBER,
             most=1.0,

@@ -39,25 +39,25 @@ _NUMBERS = PanelRow(
     (
         Stat(
             "Failed uplinks",
-            "Uplinks of the selected hosts that do not work.",
+            "Uplinks that are down on the selected hosts.",
             (Query(f"sum(1 - fusion_uplink_up{{{ON_HOSTS}}})", "uplinks"),),
             Unit.NUMBER,
             width=6,
             thresholds=ANY_IS_BAD,
-            absent="No host",
+            absent="No hosts",
         ),
         Stat(
             "Busiest uplink",
-            "Use of the busiest uplink of the selected hosts, in its busier direction.",
+            "Utilisation of the busiest uplink on the selected hosts, in its busier direction.",
             (Query(f"max(uplink:fusion_utilisation:ratio{{{ON_HOSTS}}})", "use"),),
             Unit.RATIO,
             width=6,
             thresholds=(Threshold(0.75, Colour.WARN), Threshold(UPLINK_FULL, Colour.BAD)),
-            absent="No host",
+            absent="No hosts",
         ),
         Stat(
-            "Outdated hosts",
-            "Hosts that lack the last changes of the network's configuration.",
+            "Hosts out of sync",
+            "Hosts that don't have the latest network configuration.",
             (
                 Query(
                     f"sum(fusion_host_network_revision{{{ON_HOSTS}}} < bool on () group_left ()"
@@ -68,16 +68,15 @@ _NUMBERS = PanelRow(
             Unit.NUMBER,
             width=6,
             thresholds=ANY_IS_WORTH_A_LOOK,
-            absent="No host",
+            absent="No hosts",
         ),
         Stat(
             "Revision",
-            "Last revision of the network's configuration that the selected hosts have been "
-            "notified of.",
+            "Latest network configuration revision that the selected hosts have been notified of.",
             (Query(f"max(fusion_host_network_latest_revision{{{ON_HOSTS}}})", "revision"),),
             Unit.NUMBER,
             width=6,
-            absent="No host",
+            absent="No hosts",
         ),
     ),
     features.NETWORKS,
@@ -87,24 +86,24 @@ _UPLINKS = PanelRow(
     "Uplinks and Dom0",
     (
         States(
-            "States of uplinks",
-            "Whether each uplink, and its physical switch, works; gaps where its host does not "
-            "respond.",
+            "Uplink states",
+            "Whether each uplink and its physical switch are up. Gaps mean that the host was not "
+            "responding.",
             (Query(f"1 - fusion_uplink_up{{{ON_HOSTS}}}", _UPLINK),),
             Unit.STATE,
             states=(("up", Colour.GOOD), ("down", Colour.BAD)),
         ),
         Bars(
             "Uplink utilisation",
-            "Present use of each uplink, in its busier direction.",
+            "Current utilisation of each uplink, in its busier direction.",
             (Query(f"uplink:fusion_utilisation:ratio{{{ON_HOSTS}}}", _UPLINK),),
             Unit.RATIO,
             thresholds=(Threshold(0.75, Colour.WARN), Threshold(UPLINK_FULL, Colour.BAD)),
-            absent="No uplink of the selected hosts works",
+            absent="No uplinks are up on the selected hosts",
         ),
         Lines(
-            "Traffic of uplinks",
-            "Data that hosts send and receive over each uplink per emulated second.",
+            "Uplink traffic",
+            "Data sent and received over each uplink, per emulated second.",
             tuple(
                 Query(
                     f"8 * fusion_uplink_{what}_bytes_per_second{{{ON_HOSTS}}}", f"{_UPLINK} {what}"
@@ -116,8 +115,8 @@ _UPLINKS = PanelRow(
             height=10,  # for the legend
         ),
         Lines(
-            "Capacity of uplinks",
-            "Bandwidth of each uplink in one direction: 0 while it is down.",
+            "Uplink capacity",
+            "Each uplink's bandwidth in one direction; 0 while it is down.",
             (Query(f"8 * fusion_uplink_capacity_bytes_per_second{{{ON_HOSTS}}}", _UPLINK),),
             Unit.BITS_PER_SECOND,
             width=24,
@@ -125,8 +124,8 @@ _UPLINKS = PanelRow(
         ),
         Lines(
             "Dom0 utilisation",
-            "Cores that switching, I/O and compression need, relative to those of Dom0. Above "
-            "100 %, all of them slow down.",
+            "Cores needed for switching, I/O and compression, relative to Dom0's cores. Above 100 "
+            "%, all three slow down.",
             (Query(f"host:fusion_dom0_utilisation:ratio{{{ON_HOSTS}}}", "{{host}}"),),
             Unit.RATIO,
             width=24,
@@ -142,21 +141,21 @@ _PORTS = PanelRow(
         # Bars, since a line for each of ten thousand ports takes Prometheus too long.
         *(
             Bars(
-                f"Ports that {verb} most",
-                f"Data that the VMs of ports {verb} in the selected time range.",
+                f"Ports that {verb} the most",
+                f"How much data VMs {verb} on each port in the selected time range.",
                 (
                     Query(
                         counted(f"fusion_port_{what}_bytes_total{{{ON_HOSTS}}}", "port"), "{{port}}"
                     ),
                 ),
                 Unit.BYTES,
-                absent="No port has had traffic",
+                absent="No port traffic",
             )
             for verb, what in (("send", "sent"), ("receive", "received"))
         ),
         Lines(
             "Traffic by port group",
-            "Data that the VMs of each port group send per emulated second.",
+            "Data sent by the VMs in each port group, per emulated second.",
             (
                 Query(
                     "8 * " + _rate("fusion_port_sent_bytes_total", "port_group"), "{{port_group}}"
@@ -167,8 +166,8 @@ _PORTS = PanelRow(
         ),
         Lines(
             "Packets",
-            "Packets that ports send and receive per emulated second, and those dropped beyond "
-            "their bandwidth, by port group.",
+            "Packets sent, received, and dropped for exceeding a port's bandwidth, per emulated "
+            "second and by port group.",
             tuple(
                 Query(
                     _rate(f"fusion_port_{what}_packets_total", "port_group"),
@@ -180,8 +179,8 @@ _PORTS = PanelRow(
         ),
         Bars(
             "Refused requests",
-            "Requests that the switch did not let through in the selected time range, by reason, "
-            "such as a security rule or a closed port.",
+            "Requests blocked by the switch in the selected time range, by reason, such as a "
+            "security rule or a closed port.",
             (
                 Query(
                     counted(_REFUSED, "vm_name, port, reason") + " > 0",
@@ -199,7 +198,7 @@ _PORTS = PanelRow(
 NETWORK = Dashboard(
     "network",
     "Network",
-    "The distributed switch: uplinks, ports, and what does not pass.",
+    "The distributed switch: uplinks, ports and blocked traffic.",
     (variables.DATACENTER, variables.CLUSTERS, variables.RACKS, variables.HOSTS),
     (_NUMBERS, _UPLINKS, _PORTS),
     FAULTS,

@@ -27,8 +27,8 @@ def down_now(selector: str) -> Table:
     returns = f"fusion_outage_returns_seconds{{{selector}}}"
     return Table(
         "Down now",
-        "Services and VMs that are down, with what they wait for, as 'fusion status' has it "
-        "(emulated seconds). One without an expected return needs a repair or an operator.",
+        "Services and VMs that are down, and what they are waiting for, as in 'fusion status' "
+        "(emulated seconds). If no return time is shown, a repair or an operator is needed.",
         (
             Column(_with_links(f"{NOW} - {began}"), "down for", Unit.DURATION),
             Column(_with_links(f"clamp_min({returns} - {NOW}, 1)"), "back in", Unit.DURATION),
@@ -42,7 +42,7 @@ def down_now(selector: str) -> Table:
         links={"name": TO_CAUSE},
         widths={"kind": 75, "name": 120, "down for": 85, "back in": 80},
         wrapped=("wait",),
-        titles={"wait": "waits for"},
+        titles={"wait": "waiting for"},
     )
 
 
@@ -53,8 +53,8 @@ def downtime_by_cause(
     lost = f"sum by ({', '.join(labels)}) (fusion_outage_lost_seconds{{{selector}}})"
     return Table(
         title,
-        "Downtime since the launch, by the causes of its accounts (emulated seconds). 'fusion docs "
-        "outages' explains each cause, and names the key that sets its length.",
+        "Downtime since the launch, by cause (emulated seconds). 'fusion docs outages' explains "
+        "each cause, and which key controls its length.",
         (Column(lost, "downtime", Unit.SECONDS, decimals=1, bar=True),),
         width=width,
         absent=_NO_DOWNTIME,
@@ -63,13 +63,13 @@ def downtime_by_cause(
     )
 
 
-SERVICE_CAUSES = downtime_by_cause("Downtime of services by cause", OF_SERVICES, ("name", "cause"))
+SERVICE_CAUSES = downtime_by_cause("Service downtime by cause", OF_SERVICES, ("name", "cause"))
 
 _WAITING = f"fusion_outage_began_seconds{{{OF_VMS}}}"
 
 WAITS_BY_CAUSE = Lines(
     "Waits by cause",
-    "VMs that are down, by what they wait for. Those with 'boot-needs' wait for other VMs.",
+    "VMs that are down, by what they are waiting for. 'boot-needs' means waiting for other VMs.",
     (
         Query(
             f"count by (cause) ({_WAITING})"
@@ -80,5 +80,5 @@ WAITS_BY_CAUSE = Lines(
     ),
     Unit.NUMBER,
     stacked=True,
-    absent="No VM has waited",
+    absent="No VMs had to wait",
 )

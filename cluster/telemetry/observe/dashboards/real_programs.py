@@ -9,14 +9,14 @@ from cluster.telemetry.observe.panels import Colour, Lines, States, Unit
 from cluster.telemetry.observe.queries import HERE, Query, numbered
 
 _COLOURS = {"ready": Colour.GOOD, "paused": Colour.WARN, "off": Colour.IDLE, "ended": Colour.BAD}
-_NO_PROBE = "No probe has begun"
+_NO_PROBE = "No probes have started"
 
 REAL_PROGRAMS = PanelRow(
     "Real programs",
     (
         States(
             "Programs",
-            "State of the real program of each VM. Pauses between two scrapes are not shown.",
+            "State of each VM's real program. Pauses that fall between two scrapes are not shown.",
             (
                 Query(
                     numbered("fusion_program_state", HERE, "state", PROGRAM_STATES), "{{vm_name}}"
@@ -26,8 +26,9 @@ REAL_PROGRAMS = PanelRow(
             states=tuple((state, _COLOURS.get(state, Colour.BUSY)) for state in PROGRAM_STATES),
         ),
         Lines(
-            "Failed attempts of probes",
-            "Attempts a second that had no answer or a wrong one, or were unsent in an outage.",
+            "Failed probe attempts",
+            "Attempts per second that got no response or a wrong one, or were not sent during an "
+            "outage.",
             (
                 Query(
                     "sum by (probe) (rate("
@@ -40,15 +41,15 @@ REAL_PROGRAMS = PanelRow(
             absent=_NO_PROBE,
         ),
         Lines(
-            "Longest gap of probes",
-            "Longest time without an answer since the launch.",
+            "Longest probe gap",
+            "Longest time without a response since the launch.",
             (Query(f"fusion_probe_longest_gap_seconds{{{HERE}}}", "{{probe}}"),),
             Unit.SECONDS,
             absent=_NO_PROBE,
         ),
         Lines(
-            "Latency of probes",
-            "99th percentile of the last 1,000 answers.",
+            "Probe latency",
+            "99th percentile of the last 1,000 responses.",
             (Query(f"fusion_probe_latency_p99_seconds{{{HERE}}}", "{{probe}}"),),
             Unit.SECONDS,
             absent=_NO_PROBE,

@@ -42,25 +42,25 @@ _NOW = PanelRow(
     (
         States(
             "Arrays",
-            "Whether each array, or each of its nodes, responds to scrapes, and whether a pool "
-            "serves all its volumes.",
+            "Whether each array or array node is responding to scrapes, and whether each pool is "
+            "serving all its volumes.",
             (Query(f"1 - {_UP} or (2 * {_UNSERVED} and on (process) {_UP})", "{{process}}"),),
             Unit.STATE,
             height=6,
             states=(
-                ("answers", Colour.GOOD),
-                ("silent", Colour.BAD),
-                ("does not serve", Colour.BAD),
+                ("responding", Colour.GOOD),
+                ("not responding", Colour.BAD),
+                ("not serving", Colour.BAD),
             ),
         ),
         Bars(
             "Datastore utilisation",
-            "Share of each datastore that thick volumes reserve and thin ones have written.",
+            "Share of each datastore that is reserved by thick volumes or written by thin ones.",
             (Query(f"datastore:fusion_space_utilisation:ratio{{{HERE}}}", _OF_DATASTORE),),
             Unit.RATIO,
             thresholds=(Threshold(NEARLY_FULL, Colour.WARN), Threshold(FULL, Colour.BAD)),
             height=6,
-            absent="No array answers",
+            absent="No arrays are responding",
         ),
     ),
 )
@@ -73,13 +73,13 @@ _CONDITION = " + ".join(
 _COLOURS = {Condition.HEALTHY: Colour.GOOD, Condition.DEGRADED: Colour.WARN}
 
 _POOLS = PanelRow(
-    "Disks on hosts",
+    "Host-based storage",
     (
         with_unknown_state(
             States(
                 "Condition",
-                "Condition of each pool and local datastore: that of its worst volume. Stalled and "
-                "blocked volumes wait.",
+                "Condition of each pool and local datastore, based on its worst volume. I/O to "
+                "stalled and blocked volumes has to wait.",
                 (Query(_CONDITION, "{{datastore}}"),),
                 Unit.STATE,
                 width=24,
@@ -89,25 +89,26 @@ _POOLS = PanelRow(
         ),
         States(
             "Missing hosts",
-            "Hosts whose copies a datastore lacks, until they return or their data is rebuilt.",
+            "Hosts whose copies are missing from a datastore, until they return or their data is "
+            "rebuilt.",
             (Query(f"fusion_datastore_missing_host{{{HERE}}}", "{{datastore}}: {{host}}"),),
             Unit.STATE,
-            absent="None was reported missing",
+            absent="None reported missing",
             states=(("present", Colour.GOOD), ("missing", Colour.BAD)),
         ),
         Lines(
             "Rebuild",
-            "Share of a missing host's data that is rebuilt. One host is rebuilt at a time.",
+            "Share of a missing host's data that has been rebuilt. One host is rebuilt at a time.",
             (Query(f"fusion_datastore_rebuild_ratio{{{HERE}}}", "{{datastore}}"),),
             Unit.RATIO,
             most=1.0,
-            absent="None was reported",
+            absent="None reported",
         ),
         with_unknown_state(
             States(
                 "Witness",
-                "Whether a vSAN with two hosts reaches its witness. Without it, the loss of a host "
-                "blocks all volumes.",
+                "Whether a two-host vSAN can reach its witness. Without the witness, losing a "
+                "host blocks all volumes.",
                 (Query(f"fusion_datastore_witness_up{{{HERE}}}", "{{datastore}}"),),
                 Unit.STATE,
                 absent="No pool has a witness",
@@ -115,8 +116,8 @@ _POOLS = PanelRow(
             )
         ),
         Lines(
-            "Age of copies",
-            "Most time whose writes a VM of a replicated datastore would lose by a failover now.",
+            "Copy age",
+            "How far back a VM on a replicated datastore would lose writes if it failed over now.",
             (Query(f"fusion_datastore_copy_age_seconds{{{HERE}}}", "{{datastore}}"),),
             Unit.SECONDS,
             absent="No datastore is replicated",
@@ -130,15 +131,15 @@ _SPACE = PanelRow(
     (
         Lines(
             "Utilisation over time",
-            "Share of each datastore that is in use; it has gaps while its array does not respond.",
+            "Share of each datastore that is in use. Gaps mean that its array was not responding.",
             (Query(f"datastore:fusion_space_utilisation:ratio{{{HERE}}}", _OF_DATASTORE),),
             Unit.RATIO,
             most=1.0,
         ),
         Lines(
             "Allocated and provisioned",
-            "Space in use, and the sizes of all volumes: above the capacity, the datastore is "
-            "overcommitted and fills up as guests write.",
+            "Space in use, and the total size of all volumes. If the total exceeds the capacity, "
+            "the datastore is overcommitted and can fill up as guests write.",
             tuple(
                 Query(f"fusion_datastore_{what}_bytes{{{HERE}}}", f"{_OF_DATASTORE} {what}")
                 for what in ("allocated", "provisioned", "capacity")
@@ -153,7 +154,7 @@ _SPACE = PanelRow(
         ),
         Lines(
             "Growth",
-            "Growth of allocated space per second; a fall is shown as none.",
+            "Growth of allocated space per second. A decrease is shown as zero.",
             (
                 Query(
                     f"clamp_min(deriv(fusion_datastore_allocated_bytes{{{HERE}}}"
@@ -167,12 +168,12 @@ _SPACE = PanelRow(
 )
 
 _GUESTS = PanelRow(
-    "Disk load of guests",
+    "Guest disk load",
     (
         Lines(
             "IOPS demanded and served",
-            "Reads and writes per second that guests demand of each array, and that it serves. "
-            "Where it serves less, boots take longer.",
+            "Reads and writes per second that guests demand from each array, and that it serves. "
+            "VMs boot more slowly when the array can't keep up.",
             tuple(
                 Query(
                     f"sum by (array) (fusion_datastore_guest_{what}_iops{{{HERE}}})",
@@ -184,7 +185,7 @@ _GUESTS = PanelRow(
         ),
         Lines(
             "IOPS by datastore",
-            "Reads and writes that guests get. Linked clones read the datastore of their image.",
+            "Reads and writes served to guests. Linked clones read from their image's datastore.",
             (
                 Query(
                     f"fusion_datastore_guest_served_iops{{{HERE}}}", f"{_OF_DATASTORE} {{{{kind}}}}"
@@ -194,7 +195,7 @@ _GUESTS = PanelRow(
             stacked=True,
         ),
         Lines(
-            "Waiting time",
+            "Wait time",
             "Mean time that an operation waits for a channel (emulated seconds).",
             (Query(f"fusion_array_guest_wait_seconds{{{HERE}}}", "{{array}}"),),
             Unit.SECONDS,
@@ -215,11 +216,11 @@ _GUESTS = PanelRow(
 )
 
 _SERVICE = PanelRow(
-    "Service",
+    "Array performance",
     (
         Lines(
             "Operations",
-            "Requested operations of arrays, by kind.",
+            "Operations requested from arrays, by kind.",
             (
                 Query(
                     "sum by (array, kind)"
@@ -231,16 +232,16 @@ _SERVICE = PanelRow(
         ),
         Lines(
             "Busy channels",
-            "Share of an array's channels that serve a read or write at the instant of the scrape, "
-            "with those that guests use on average.",
+            "Share of an array's channels that are serving a read or write at scrape time, plus "
+            "the average share used by guests.",
             (Query(f"fusion_array_utilisation_ratio{{{HERE}}}", "{{array}}"),),
             Unit.RATIO,
             most=1.0,
         ),
         Lines(
             "Time per read or write",
-            "Mean time that reads and writes wait for a channel, and that they occupy it "
-            "(emulated seconds).",
+            "Mean time that reads and writes spend waiting for a channel, and using it (emulated "
+            "seconds).",
             tuple(
                 Query(
                     f"rate(fusion_array_{what}_seconds_sum{{{HERE}}}[$__rate_interval])"
@@ -250,11 +251,11 @@ _SERVICE = PanelRow(
                 for what in ("wait", "service")
             ),
             Unit.SECONDS,
-            absent="No client has written to a disk in this time",
+            absent="No client wrote to a disk in this time range",
         ),
         Lines(
             "Channels",
-            "Reads and writes that each array can serve at once.",
+            "Reads and writes that each array can serve concurrently.",
             (Query(f"fusion_array_channels{{{HERE}}}", "{{array}}"),),
             Unit.NUMBER,
         ),
@@ -265,9 +266,9 @@ _LEASES = PanelRow(
     "Leases and fencing",
     (
         Lines(
-            "Renewals of leases",
-            "Renewals that agents' processes requested of arrays, by outcome. They fail while "
-            "the array does not answer.",
+            "Lease renewals",
+            "Lease renewals that agents requested from arrays, by outcome. They fail while the "
+            "array is not responding.",
             (
                 Query(
                     "sum by (array, outcome)"
@@ -279,16 +280,16 @@ _LEASES = PanelRow(
         ),
         Bars(
             "Refused by arrays",
-            "Writes, opens, renewals and hand-overs that arrays refused in the selected time "
-            "range, because their epoch is barred: each would have been a second instance of a VM.",
+            "Writes, opens, renewals and handovers that arrays refused in the selected time range "
+            "because their epoch is fenced. Each would have meant a second instance of a VM.",
             (Query(counted(f"fusion_array_refused_total{{{HERE}}}", "array"), "{{array}}"),),
             Unit.NUMBER,
             width=6,
         ),
         Bars(
             "Reservation conflicts",
-            "Writes, reads and commands that reservations of shared volumes excluded in the "
-            "selected time range: each was an I/O error for a guest.",
+            "Writes, reads and commands rejected by shared volume reservations in the selected "
+            "time range. Each caused an I/O error in a guest.",
             (
                 Query(
                     counted(f"fusion_array_reservation_conflicts_total{{{HERE}}}", "array"),
@@ -302,11 +303,11 @@ _LEASES = PanelRow(
 )
 
 _VOLUMES = PanelRow(
-    "Disk load of VMs",
+    "VM disk load",
     (
         Bars(
             "Busiest volumes",
-            "Operations per second that volumes get within their limits, on average in the "
+            "Operations per second that volumes get within their limits, averaged over the "
             "selected time range.",
             (
                 Query(
@@ -317,8 +318,8 @@ _VOLUMES = PanelRow(
             Unit.PER_SECOND,
         ),
         Bars(
-            "VMs that wait most for their disk",
-            "Share of the IOPS that a guest demands and does not get.",
+            "VMs most starved of disk I/O",
+            "Share of a guest's IOPS demand that is not met.",
             (
                 Query(
                     f"1 - fusion_vm_disk_served_iops{{{HERE}}}"
@@ -328,7 +329,7 @@ _VOLUMES = PanelRow(
             ),
             Unit.RATIO,
             thresholds=FULLNESS,
-            absent="No guest has a disk load now",
+            absent="No guest has any disk load right now",
         ),
     ),
     features.DISK_LOAD,
@@ -339,13 +340,13 @@ _SWAP = PanelRow(
     (
         Lines(
             "Swap files",
-            "Part of the allocated space that VMs of overcommitted clusters take while they run.",
+            "Allocated space used by the swap files of running VMs in overcommitted clusters.",
             (Query(f"fusion_datastore_swap_bytes{{{HERE}}}", _OF_DATASTORE),),
             Unit.BYTES,
         ),
         Lines(
             "VMs without a swap file",
-            "Running VMs whose swap files find no room beside their first volumes.",
+            "Running VMs with no room for a swap file next to their first volume.",
             (Query(f"fusion_vrm_vms_without_swap_file{{{HERE}}}", "VMs"),),
             Unit.NUMBER,
         ),
@@ -357,8 +358,8 @@ _IMAGES = PanelRow(
     "Snapshots, images and moves",
     (
         Lines(
-            "Space of images",
-            "Parts of the allocated space that only snapshots hold, and that memory images take.",
+            "Snapshot and image space",
+            "Allocated space used only by snapshots, and space used by memory images.",
             tuple(
                 Query(f"fusion_datastore_{what}_bytes{{{HERE}}}", f"{_OF_DATASTORE} {legend}")
                 for what, legend in (("snapshot", "snapshots"), ("memory_image", "memory"))
@@ -367,8 +368,8 @@ _IMAGES = PanelRow(
         ),
         Lines(
             "Images",
-            "Volumes frozen by snapshots, memory images of VMs, and volumes of linked clones that "
-            "read images.",
+            "Volumes frozen by snapshots, VM memory images, and linked clone volumes that read "
+            "from images.",
             tuple(
                 Query(
                     f"fusion_datastore_{what}{{{HERE}}}",
@@ -380,17 +381,17 @@ _IMAGES = PanelRow(
         ),
         Lines(
             "Snapshots",
-            "Snapshots of VMs and of single volumes in the VRM's records.",
+            "VM and single-volume snapshots in the VRM's records.",
             (
-                Query(f"sum(fusion_vrm_snapshots{{{HERE}}})", "of VMs"),
-                Query(f"sum(fusion_vrm_volume_snapshots{{{HERE}}})", "of volumes"),
+                Query(f"sum(fusion_vrm_snapshots{{{HERE}}})", "VM snapshots"),
+                Query(f"sum(fusion_vrm_volume_snapshots{{{HERE}}})", "volume snapshots"),
             ),
             Unit.NUMBER,
             absent="None",
         ),
         Bars(
-            "Moves of volumes",
-            "Moves of volumes between datastores that have ended in the selected time range.",
+            "Volume moves",
+            "Volume moves between datastores that finished in the selected time range.",
             (
                 Query(
                     counted(f"fusion_vrm_volume_moves_total{{{HERE}}}", "way, outcome") + " > 0",
@@ -406,7 +407,7 @@ _IMAGES = PanelRow(
 STORAGE = Dashboard(
     "storage",
     "Storage",
-    "Space on datastores, disk load of guests, speed of arrays, leases and fencing.",
+    "Datastore space, guest disk load, array performance, leases and fencing.",
     (variables.DATACENTER, variables.KEPT_CLUSTERS),
     (_NOW, _POOLS, _SPACE, _GUESTS, _VOLUMES, _SERVICE, _LEASES, _IMAGES, _SWAP),
     FAULTS,

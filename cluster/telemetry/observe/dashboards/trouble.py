@@ -39,8 +39,8 @@ def _faults(found: str) -> str:
 
 FAULTS_NOW = Table(
     "Injected faults",
-    "Faults of experiments and operators: those that last, and the last ones that were healed, "
-    "with the time since they began (emulated). A target leads to its dashboard.",
+    "Active and recently healed faults from experiments and operators, with the time since "
+    "injection (emulated). Click a target to open its dashboard.",
     (
         Column(
             # A lost site comes before the crashes of all its parts.
@@ -50,14 +50,14 @@ FAULTS_NOW = Table(
                 + f" or {_of_faults('fusion_fault_active')}"
             ),
             "state",
-            states=(("healed", Colour.IDLE), ("lasts", Colour.BAD), ("lasts", Colour.BAD)),
+            states=(("healed", Colour.IDLE), ("active", Colour.BAD), ("active", Colour.BAD)),
         ),
         Column(
             _faults(f"{NOW} - {_of_faults('fusion_fault_began_seconds')}"), "ago", Unit.DURATION
         ),
     ),
     height=6,
-    absent="No fault was injected",
+    absent="No faults injected",
     labels=("target", "kind", "peers"),
     hidden=WAY,
     order=("-state", "ago"),
@@ -68,14 +68,14 @@ FAULTS_NOW = Table(
 # Services
 
 OBJECTIVES = Table(
-    "Services and their objectives",
-    "Users without answers now, and the downtime and unmeasured time of each service since the "
-    "launch (emulated). The error budget is the downtime that the objective allows in 30 days, or "
-    "in the whole run if that is longer. With unmeasured time, its use is a lower bound.",
+    "Services and objectives",
+    "Users affected now, and each service's downtime and unmeasured time since the launch "
+    "(emulated). The error budget is the downtime that the objective allows in 30 days, or in the "
+    "whole run if that is longer. If some time was not measured, the budget used is a lower bound.",
     (
         Column(
             f"1 - fusion_service_up{{{HERE}}}",
-            "users without answers",
+            "users affected",
             Unit.RATIO,
             (Threshold(1e-6, Colour.BAD),),
             decimals=0,
@@ -112,11 +112,11 @@ OBJECTIVES = Table(
     ),
     width=24,
     height=4,
-    absent="The VRM does not respond",
+    absent="The VRM is not responding",
     labels=("service",),
-    order=("-users without answers", "-error budget used"),
+    order=("-users affected", "-error budget used"),
     links={"service": data_link("Show availability", "availability", "var-from=datacenter")},
-    widths={"service": 180, "users without answers": 175, "error budget used": 200},
+    widths={"service": 180, "users affected": 175, "error budget used": 200},
 )
 
 SERVICES_NOW = PanelRow("Services", (OBJECTIVES,), SERVICES)

@@ -30,9 +30,9 @@ from cluster.telemetry.observe.vm_states import (
     vms_now,
 )
 
-_NOT_RUNNING = "No host has reported this VM in this time"
-_NO_DISK_LOAD = "This VM has had no 'disk' load in this time"
-_NO_TRAFFIC = "No port of this VM has had traffic"
+_NOT_RUNNING = "No host reported this VM in this time range"
+_NO_DISK_LOAD = "This VM had no 'disk' load in this time range"
+_NO_TRAFFIC = "No traffic on this VM's ports"
 
 
 def _traffic(direction: str, by: str = "") -> str:
@@ -46,7 +46,7 @@ _OVERVIEW = PanelRow(
     (
         Lines(
             "CPU",
-            "Demand of the guest, before limits, and its use.",
+            "Guest demand before limits, and usage.",
             (
                 Query(f"fusion_vm_cpu_demand_mhz{{{OF_VM}}} * 1e6", "demand"),
                 Query(f"fusion_vm_cpu_used_mhz{{{OF_VM}}} * 1e6", "used"),
@@ -57,7 +57,7 @@ _OVERVIEW = PanelRow(
         ),
         Lines(
             "Memory",
-            "Memory of the VM, whether its guest uses it or not, and the part that an "
+            "The VM's memory size, whether or not the guest uses it, and the amount that an "
             "overcommitted host has reclaimed by ballooning and swapping.",
             (
                 Query(f"fusion_vm_memory_bytes{{{OF_VM}}}", "size"),
@@ -69,7 +69,7 @@ _OVERVIEW = PanelRow(
         ),
         Lines(
             "Network",
-            "Data that the VM sends and receives at all its ports, per emulated second.",
+            "Data sent and received on all of the VM's ports, per emulated second.",
             tuple(Query(_traffic(what), what) for what in ("sent", "received")),
             Unit.BITS_PER_SECOND,
             height=6,
@@ -78,7 +78,7 @@ _OVERVIEW = PanelRow(
         ),
         Lines(
             "Disk",
-            "Reads and writes a second that the guest demands and gets, on all its volumes.",
+            "Reads and writes per second that the guest demands and gets, across all its volumes.",
             tuple(
                 Query(f"fusion_vm_disk_{what}_iops{{{OF_VM}}}", what)
                 for what in ("wanted", "served")
@@ -90,8 +90,8 @@ _OVERVIEW = PanelRow(
         ),
         States(
             "State on each host",
-            "State of the VM as its hosts report it. It continues on another host after a "
-            "migration or a restart; in gaps it has none.",
+            "The VM's state as reported by its hosts. After a migration or a restart, it "
+            "continues in another host's row. Gaps mean that it was not on any host.",
             (Query(vm_states(OF_VM), "{{host}}"),),
             Unit.STATE,
             height=5,
@@ -99,7 +99,7 @@ _OVERVIEW = PanelRow(
             states=SHOWN_VM_STATES,
         ),
         VM_AVAILABILITY_GRAPH,
-        replace(down_now(OF_THIS_VM), height=3, absent="It is not down"),
+        replace(down_now(OF_THIS_VM), height=3, absent="No ongoing outage"),
         replace(restarted_vms(OF_VM), height=5),
         replace(downtime_by_cause("Downtime by cause", OF_THIS_VM), height=5),
     ),
@@ -110,7 +110,7 @@ _PROCESSORS = PanelRow(
     (
         Lines(
             "CPU ready",
-            "Share of time that the VM's vCPUs wait for capacity.",
+            "Share of time that the VM's vCPUs spend waiting for a CPU.",
             (
                 Query(
                     emulated_rate(f"fusion_vm_cpu_ready_seconds_total{{{OF_VM}}}")
@@ -122,13 +122,13 @@ _PROCESSORS = PanelRow(
         ),
         Lines(
             "vCPUs",
-            "Number of vCPUs, which changes by command or with the load.",
+            "Number of vCPUs. It can be changed by a command, or follow the load.",
             (Query(f"max by (vm_name) (fusion_vm_vcpus{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.NUMBER,
         ),
         Lines(
             "Quality of service",
-            "Reserved capacity, and the limit of the VM, if it has one.",
+            "The VM's CPU reservation, and its limit if it has one.",
             (
                 Query(
                     f"max by (vm_name) (fusion_vm_cpu_reservation_mhz{{{OF_VM}}}) * 1e6",
@@ -143,22 +143,23 @@ _PROCESSORS = PanelRow(
         ),
         Lines(
             "Shares",
-            "Weight among the VMs of the same host, when capacity is short.",
+            "Weight relative to other VMs on the same host under CPU contention.",
             (Query(f"max by (vm_name) (fusion_vm_cpu_shares{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.NUMBER,
         ),
     ),
 )
 
-_NO_CLIENT = "No client has had answers from this VM"
+_NO_CLIENT = "This VM hasn't responded to any client"
 _OF_CLIENTS = f'{HERE}, vm="$vm"'
 
 _CLIENTS = PanelRow(
     "Clients",
     (
         Lines(
-            "Answers",
-            "Requests of clients by outcome; all but the answered ones count against availability.",
+            "Responses",
+            "Client requests by outcome. Every outcome except 'answered' counts against "
+            "availability.",
             (
                 Query(
                     "sum by (outcome)"
@@ -173,7 +174,7 @@ _CLIENTS = PanelRow(
         ),
         Lines(
             "Latency",
-            "Time from a request to its answer, 99th percentile (emulated seconds).",
+            "Request latency, 99th percentile (emulated seconds).",
             (
                 Query(
                     "histogram_quantile(0.99, sum by (le) (rate("
@@ -192,19 +193,20 @@ _SCHEDULING = PanelRow(
     "Scheduling",
     (
         Lines(
-            "Speed of busy vCPUs",
-            "Relative to a core and near memory of their own, on hosts with hyper-threads, a "
+            "Busy vCPU speed",
+            "Relative to a dedicated core with local memory, on hosts with hyper-threads, a "
             "scheduler or NUMA nodes.",
             (Query(f"min by (vm_name) (fusion_vm_cpu_speed_ratio{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.RATIO,
-            absent="Not on the host of this VM",
+            absent="Not available on this VM's host",
         ),
         Lines(
             "Scheduling latency",
-            "Mean time until a vCPU that wakes runs, on the same hosts (emulated seconds).",
+            "Mean time from a vCPU waking until it runs, on hosts with hyper-threads, a scheduler "
+            "or NUMA nodes (emulated seconds).",
             (Query(f"max by (vm_name) (fusion_vm_cpu_wake_seconds{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.SECONDS,
-            absent="Not on the host of this VM",
+            absent="Not available on this VM's host",
         ),
     ),
     features.SCHEDULING,
@@ -215,7 +217,7 @@ _DISK = PanelRow(
     (
         Lines(
             "IOPS by volume",
-            "Reads and writes a second that the guest gets of each volume.",
+            "Reads and writes per second that the guest gets from each volume.",
             (Query(f"fusion_vm_volume_served_iops{{{OF_VM}}}", "volume {{volume}}"),),
             Unit.PER_SECOND,
             width=24,
@@ -229,8 +231,8 @@ _NETWORK = PanelRow(
     "Network",
     (
         Lines(
-            "Traffic of ports",
-            "Data that the VM sends and receives at each of its ports, per emulated second.",
+            "Port traffic",
+            "Data sent and received on each of the VM's ports, per emulated second.",
             tuple(
                 Query(_traffic(what, "port"), f"{{{{port}}}} {what}")
                 for what in ("sent", "received")
@@ -240,7 +242,7 @@ _NETWORK = PanelRow(
         ),
         Lines(
             "Refused requests",
-            "Requests a second that the switch did not let through to the VM, by port and reason.",
+            "Requests per second to the VM that the switch blocked, by port and reason.",
             (
                 Query(
                     emulated_rate(f"fusion_port_refused_requests_total{{{OF_VM}}}", "port, reason"),
@@ -254,7 +256,7 @@ _NETWORK = PanelRow(
     features.NETWORKS,
 )
 
-_ALL = PanelRow("All VMs", (vms_now("VMs", IN_CLUSTERS, "No host reports a VM"),))
+_ALL = PanelRow("All VMs", (vms_now("VMs", IN_CLUSTERS, "No hosts are reporting VMs"),))
 
 VM = Dashboard(
     "vm",

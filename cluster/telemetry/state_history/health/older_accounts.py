@@ -27,7 +27,7 @@ from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.faults import likeliest_fault
 from fusion.units import format_count
 
-_UNKNOWN = "this record has no cause"
+_UNKNOWN = "no cause was recorded"
 
 _NOT_BACK = (VmDisplayState.ABANDONED, VmDisplayState.WAITS, VmDisplayState.BOOTS)
 
@@ -49,7 +49,7 @@ def _of_services(downtimes: Mapping[str, Sequence[OutagePeriod]]) -> Iterator[Ro
     for name, steps in downtimes.items():
         for from_s, to_s in joined((step.from_s, step.to_s) for step in steps):
             own = [step for step in steps if from_s <= step.from_s < to_s]
-            phases = [_unknown("no answer", it.from_s, it.to_s, 1.0 - it.share) for it in own]
+            phases = [_unknown("no response", it.from_s, it.to_s, 1.0 - it.share) for it in own]
             need = f"{name} needs {format_group(own[0].reason)}"
             yield _row(name, "", phases) | {"kind": AccountKind.SERVICE.value, "need": need}
 
@@ -104,7 +104,7 @@ def _phases(failovers: Sequence[Row], from_s: float, to_s: float) -> Iterator[Ro
             if end_s <= from_s:
                 continue
             if cause is None:
-                yield _unknown("wait for a restart", from_s, end_s)
+                yield _unknown("waiting for a restart", from_s, end_s)
             else:
                 yield phase_row(cause, cause.spec.words.format(subject), from_s, end_s)
             from_s = end_s
@@ -113,7 +113,7 @@ def _phases(failovers: Sequence[Row], from_s: float, to_s: float) -> Iterator[Ro
     if failovers and _is_given_up(failovers[-1]):
         yield phase_row(Cause.NO_ANSWER, f"the failover {failovers[-1]['outcome']}", from_s, to_s)
     else:
-        yield _unknown("no answer", from_s, to_s)
+        yield _unknown("no response", from_s, to_s)
 
 
 def _of_unnamed_vms(losses: Sequence[Loss]) -> Iterator[Row]:
@@ -123,7 +123,7 @@ def _of_unnamed_vms(losses: Sequence[Loss]) -> Iterator[Row]:
             phase = phase_row(Cause.SITE_DOWN, text, loss.from_s, loss.to_s)
             yield _row(loss.name, loss.name, [phase])
         elif loss.kind in (LossKind.FREEZE, LossKind.HOST):
-            state = f"silent on {loss.name}" if loss.name else "frozen"
+            state = f"not responding on {loss.name}" if loss.name else "frozen"
             vms = int(loss.key)
             phase = _unknown(state, loss.from_s, loss.to_s)
             yield _row(f"{format_count(vms, 'VM')} {state}", loss.name, [phase]) | {"vms": vms}

@@ -230,5 +230,5 @@ def test_changes_arrive_in_order_though_a_receiver_fails(monkeypatch: pytest.Mon
     alarms = (DEAD, minor, OVER, DEAD, gone)
     reports = asyncio.run(forwarded(alarms, receiver, lambda alarm: alarm.level != 3))
     assert receiver.taken == [(1, "raised"), (1, "updated"), (1, "cleared")]
-    assert sum("refused alarm 2" in each for each in reports) == 2
-    assert "moody takes alarms again" in reports
+    assert sum("rejected alarm 2" in each for each in reports) == 2
+    assert "moody is accepting alarms again" in reports

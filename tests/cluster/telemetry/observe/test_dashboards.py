@@ -149,7 +149,7 @@ def test_a_selection_of_clusters_acts_or_the_panel_says_that_it_does_not(dashboa
             continue
         is_selective = re.search(r"\$(cluster|host|vm)", str(panel["targets"]))
         assert bool(is_selective) != (
-            "all clusters" in heading or "It covers all clusters." in panel["description"]
+            "all clusters" in heading or "Covers all clusters." in panel["description"]
         ), panel["title"]
 
 

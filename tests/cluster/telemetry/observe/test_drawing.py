@@ -85,7 +85,7 @@ def test_legends_are_below_and_have_the_present_and_room_for_eight_hosts() -> No
         has_few_series = not any("{{" in it["legendFormat"] for it in panel["targets"])
         if not has_few_series:
             assert place["w"] * place["h"] >= 12 * 8, panel["title"]
-    assert titled("datacenter", "States of hosts")["options"]["perPage"] >= 8
+    assert titled("datacenter", "Host states")["options"]["perPage"] >= 8
 
 
 @pytest.mark.parametrize(
@@ -94,7 +94,7 @@ def test_legends_are_below_and_have_the_present_and_room_for_eight_hosts() -> No
         ("datacenter", "Hosts by state", "normal", "dead"),
         ("datacenter", "VMs by state", "running", "unknown"),
         ("availability", "Requests by outcome", "answered", "unavailable"),
-        ("vm", "Answers", "answered", "unavailable"),
+        ("vm", "Responses", "answered", "unavailable"),
         ("datacenter", "Events", "", "error"),
     ],
 )

@@ -76,7 +76,7 @@ def test_values_stay_as_written_and_merges_are_resolved(tmp_path):
         (group("{alert: A, expr: up, fro: 1m}"), "line 3: unknown key 'fro'"),
         (group("{alert: A, expr: up, for: soon}"), "soon"),
         (group("{alert: A, expr: up, annotations: {a: '{{ nope }}'}}"), "nope"),
-        (group("{alert: A, expr: 'up[5m]'}"), "is a range"),
+        (group("{alert: A, expr: 'up[5m]'}"), "returns a range"),
         (group("{alert: A, expr: up}", "limit: -1"), "whole number"),
     ],
 )
@@ -99,5 +99,5 @@ def test_rules_need_prometheus_and_promtool(tmp_path, monkeypatch):
     with pytest.raises(Refused, match="prometheus is not installed"):
         groups_of(tmp_path, CLEAN)
     (tmp_path / "prometheus").touch(0o755)
-    with pytest.raises(Refused, match="promtool is not installed"):
+    with pytest.raises(Refused, match="promtool is needed"):
         groups_of(tmp_path, CLEAN)

@@ -356,8 +356,8 @@ def test_the_alert_of_a_service_quotes_its_account(tmp_path: Path) -> None:
         f"fusion_outage_began_seconds{{{account}}}": "3x20",
     }
     text = (
-        "Some or all of its users get no answers. Down for 27s; now: fencing of h1. "
-        "'fusion status' names the VMs that do not answer."
+        "Some or all of its users are getting no response. Down for 27s; now: fencing of h1. "
+        "'fusion status' lists the VMs that are not responding."
     )
     labels = {"datacenter": LAB, "service": "shop", "severity": "critical"}
     fired = {"exp_labels": labels, "exp_annotations": {"description": text}}
