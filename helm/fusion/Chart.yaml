@@ -1,6 +1,6 @@
 apiVersion: v2
 name: fusion
-description: A virtualised datacenter on a Ray cluster, its hosts spread over the cluster's nodes
+description: A virtualised datacenter on a Ray cluster, with its hosts spread across the cluster's nodes
 type: application
 version: 0.5.0
 appVersion: "0.5.0"

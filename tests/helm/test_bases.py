@@ -59,7 +59,7 @@ def test_the_pod_and_the_rules_have_the_merged_datacenter(values: Values, tmp_pa
 def test_the_standbys_of_a_base_count_unless_the_file_takes_them_away() -> None:
     values = {**KEYS_GIVEN, "bases": [WITH_STANDBYS], "head": {"persistence": {"enabled": True}}}
     assert rendered({**values, "datacenter": {"base": "a.yaml"}})
-    with pytest.raises(helm.HelmRenderError, match="to outlive the head"):
+    with pytest.raises(helm.HelmRenderError, match="to survive losing the head"):
         rendered({**values, "datacenter": {"base": "a.yaml", "vrm": {"standby": False}}})
 
 
@@ -78,7 +78,7 @@ def test_another_base_makes_other_pods() -> None:
     [
         ({"datacenter": OWN}, r"add --set-file 'bases\[0\]=team.yaml'"),
         ({"datacenter": OWN, "bases": [TEAM]}, r"add --set-file 'bases\[1\]="),
-        ({"bases": [ESTATE]}, r"bases\[0\]: datacenter names no file as its base"),
+        ({"bases": [ESTATE]}, r"bases\[0\]: datacenter doesn't use a file as its base"),
         ({"datacenter": OWN, "bases": ["hosts: ["]}, r"bases\[0\]: this is not a YAML map"),
     ],
 )

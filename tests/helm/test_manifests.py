@@ -407,6 +407,6 @@ def test_the_notes_name_what_there_is(values: Values) -> None:
     vrm = named(manifests, "Service", f"{RELEASE}-vrm")["spec"]["ports"][0]["port"]
     assert f"{RELEASE}-vrm.emulation.svc:{vrm}" in text
     assert ("KubeRay" in text.splitlines()[0]) and (
-        ("by KubeRay" in text) == ("RayCluster" in kinds(manifests))
+        ("using KubeRay" in text) == ("RayCluster" in kinds(manifests))
     )
     assert (f"{RELEASE}-metrics.emulation.svc" in text) == ("9464" in json.dumps(manifests))

@@ -40,12 +40,12 @@ def test_wrong_values_are_refused_with_their_place(values: Values, place: str) -
 def test_text_that_is_no_datacenter_file_is_refused() -> None:
     with pytest.raises(helm.HelmRenderError, match="datacenter: this is not a YAML map"):
         rendered({"datacenter": "hosts: [\n"})
-    with pytest.raises(helm.HelmRenderError, match="datacenter: it has no hosts"):
+    with pytest.raises(helm.HelmRenderError, match="datacenter: no hosts are defined"):
         rendered({"datacenter": "vms: []"})
 
 
 def test_a_release_is_called_so_that_services_may_be() -> None:
-    with pytest.raises(helm.HelmRenderError, match="has to begin with a letter"):
+    with pytest.raises(helm.HelmRenderError, match="must start with a letter"):
         rendered(release="7up")
 
 

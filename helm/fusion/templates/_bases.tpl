@@ -27,9 +27,9 @@ it, whatever path it had before.
 {{- $namesFile := and $base (not (hasKey $scenarios $base)) -}}
 {{- $isLast := eq (add1 $row) (len $given) -}}
 {{- if and $namesFile $isLast -}}
-{{- fail (printf "%s: its base %s is no packaged scenario; add --set-file 'bases[%d]=%s'" $value $base $row $base) -}}
+{{- fail (printf "%s: its base %s is not a packaged scenario; add --set-file 'bases[%d]=%s'" $value $base $row $base) -}}
 {{- else if and (not $namesFile) (not $isLast) -}}
-{{- fail (printf "bases[%d]: %s names no file as its base; leave this value out" $row $value) -}}
+{{- fail (printf "bases[%d]: %s doesn't use a file as its base; remove this value" $row $value) -}}
 {{- else if $namesFile -}}
 {{- $_ := set $file "base" (printf "base-%d.yaml" $row) -}}
 {{- end -}}
