@@ -35,7 +35,9 @@ class OtherPlace:
     last_task: LastTask | None
 
     def __str__(self) -> str:
-        text = f"{self.vm}: {_text(self.live)}, repeated {_text(self.repeated)}"
+        text = (
+            f"{self.vm}: {_text(self.live)} in the live run, {_text(self.repeated)} in the replay"
+        )
         if self.last_task is None:
             return text
         return f"{text}; last task {self.last_task.kind} at {self.last_task.started_s:.1f} s"
@@ -54,8 +56,10 @@ class LiveComparison:
         """Sentence on the hosts of all VMs."""
         vms = format_count(self.vms, "VM")
         if not self.others:
-            return f"as in the live datacenter, {vms} ended on the same hosts"
-        return f"{len(self.others)} of {vms} ended elsewhere than in the live datacenter"
+            return f"{vms} ended up on the same hosts as in the live datacenter"
+        return (
+            f"{len(self.others)} of {vms} ended up on different hosts than in the live datacenter"
+        )
 
 
 def compare(
@@ -77,12 +81,14 @@ def _requests(record: LiveRecord, outcome: RunOutcome) -> Iterator[str]:
     for change, repeated in zip(sent, outcome.requests, strict=False):
         failed = getattr(change.message, "request_id", "") in record.failed
         if repeated.problem and not failed:
-            yield f"{change} at {change.at_s:.1f} s {repeated.problem}, unlike in the live one"
+            yield (
+                f"{change} at {change.at_s:.1f} s {repeated.problem}, unlike in the live datacenter"
+            )
         elif failed and not repeated.problem:
             yield f"{change} at {change.at_s:.1f} s succeeded, unlike in the live datacenter"
 
 
 def _text(place: LivePlace | None) -> str:
     if place is None:
-        return "does not exist"
+        return "absent"
     return f"on {place.host}" if place.host else place.wanted

@@ -46,6 +46,6 @@ def _record_of_running(run: RunState) -> LiveRecord:
     with tempfile.TemporaryDirectory() as stores:
         absent = describe_missing_stores(gather(run, stores_of_vrm(run), Path(stores)))
         if absent and not any(Path(stores).iterdir()):
-            raise Refused(f"{run.datacenter} cannot be repeated: {absent[0]}")
+            raise Refused(f"{run.datacenter} cannot be replayed: {absent[0]}")
         record = read_live_record(folder, now_s, Path(stores))
     return replace(record, missing=[*absent, *record.missing])

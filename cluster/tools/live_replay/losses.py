@@ -66,14 +66,14 @@ class Losses:
         """Yield sentences on losses without a fault that no fault can repeat."""
         if self._softened:
             yield (
-                f"the process of the VRM restarted without a fault at "
-                f"{self._softened[0].ends_s:.1f} s, which is repeated as a management outage"
+                f"the VRM process restarted without a fault at {self._softened[0].ends_s:.1f} s; "
+                "this is replayed as a management outage"
             )
         if self._silences:
             hosts = sorted({event.host for event in self._silences})
             yield (
                 f"{', '.join(hosts)} missed heartbeats without a fault, first at "
-                f"{self._silences[0].time_s:.1f} s, as happens on a busy machine"
+                f"{self._silences[0].time_s:.1f} s; this can happen on a busy machine"
             )
 
     def _extended(self, fault: Fault) -> Iterator[Fault]:

@@ -103,8 +103,8 @@ def read_live_record(
     """
     if origin := launch_record(folder).resumed_from:
         raise Refused(
-            f"{folder.name} of {folder.parent.name} has resumed {origin}, and a repetition begins "
-            "at the launch; a resumed run cannot be repeated"
+            f"{folder.name} of {folder.parent.name} was resumed from {origin}; a resumed run "
+            "cannot be replayed, because replays start at the launch"
         )
     datacenter = as_recorded(load_datacenter(folder))
     stores = stores or (folder / GATHERED if (folder / GATHERED).is_dir() else folder)
@@ -119,7 +119,7 @@ def read_live_record(
     absent = [*describe_missing_stores(absent_stores(stores)), *_absent_machines(folder)]
     missing = [*absent, *record.missing, *changed]
     if not healed.complete:
-        missing.insert(0, "the oldest faults were deleted for lack of room")
+        missing.insert(0, "the oldest faults were deleted to save space")
     inputs = inputs_of(str(file_of(folder)), datacenter, None)
     return replace(record, missing=missing, inputs=inputs)
 
@@ -137,7 +137,7 @@ def repetition(
     numbers = [entry.number for entry in vrm.log]
     if numbers and min(numbers) > 1:
         first_s = vrm.log[0].at_s
-        missing.insert(0, f"the requests before {first_s:.1f} s were deleted for lack of room")
+        missing.insert(0, f"requests before {first_s:.1f} s were deleted to save space")
     if numbers and (lost := max(numbers) - min(numbers) + 1 - len(numbers)):
         missing.insert(0, f"{format_count(lost, 'request')} could not be logged")
     return LiveRecord(
@@ -151,7 +151,7 @@ def repetition(
 
 def describe_missing_stores(absent: Mapping[str, str]) -> list[str]:
     """Return a sentence for each machine whose stores are missing, with the reason."""
-    return [f"a store of the VRM is on machine {it}, and {why}" for it, why in absent.items()]
+    return [f"one of the VRM's stores is on machine {it}, and {why}" for it, why in absent.items()]
 
 
 def _absent_machines(folder: Path) -> Iterator[str]:
@@ -159,7 +159,9 @@ def _absent_machines(folder: Path) -> Iterator[str]:
     machines = machines_of(folder)
     for machine, from_s, until_s in machines.silences if machines else ():
         end = "on" if until_s is None else f"to {until_s:.1f} s"
-        yield f"machine {machine} did not answer from {from_s:.1f} s {end}; the replay omits that"
+        yield (
+            f"machine {machine} was not responding from {from_s:.1f} s {end}; the replay omits this"
+        )
 
 
 def _changed_policies(datacenter: Datacenter, folder: Path) -> Iterator[str]:
@@ -168,7 +170,7 @@ def _changed_policies(datacenter: Datacenter, folder: Path) -> Iterator[str]:
     for policy in all_sources(datacenter).values():
         if policy.path.stat().st_mtime > launched_at:
             yield (
-                f"{policy.path} was changed after the launch, so the repetition uses its present "
+                f"{policy.path} was changed after the launch, so the replay uses its current "
                 "version"
             )
 
@@ -177,7 +179,7 @@ def _read_vrm(name: str, folder: Path, *, paired: bool) -> VrmRecord:
     node = latest_node(folder) if paired else folder
     if node is None or not (node / f"{vrm_store.NAME}.sqlite").exists():
         raise Refused(
-            f"this machine has no store of the VRM of {name}, so there is nothing to repeat here"
+            f"the VRM store for {name} is not on this machine, so there is nothing to replay here"
         )
     if paired:
         with closing(_opened(node, vrm_store.NAME)) as store:
@@ -186,7 +188,7 @@ def _read_vrm(name: str, folder: Path, *, paired: bool) -> VrmRecord:
             return read_vrm(store, request_log.read_requests(store))
     with closing(_opened(folder, vrm_store.NAME)) as store:
         if not store.execute("SELECT 1 FROM meta WHERE key = 'generation'").fetchall():
-            raise Refused(f"the VRM of {name} has not started, so there is nothing to repeat")
+            raise Refused(f"the VRM of {name} has not started, so there is nothing to replay")
         if not (folder / f"{request_log.NAME}.sqlite").exists():
             raise Refused(_without_log(name))
         with closing(_opened(folder, request_log.NAME)) as requests:
@@ -196,7 +198,7 @@ def _read_vrm(name: str, folder: Path, *, paired: bool) -> VrmRecord:
 def _without_log(name: str) -> str:
     return (
         f"{name} was launched by a version of fusion that did not log requests, so it cannot be "
-        "repeated; launch it again with this one"
+        "replayed; relaunch it with this version"
     )
 
 

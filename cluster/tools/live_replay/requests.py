@@ -89,7 +89,9 @@ class Translation:
                 request = vrm_pb2.CancelTaskRequest.FromString(entry.message)
                 started_by = request.request_id or self._request_of.get(request.id, "")
                 if not started_by:
-                    raise _Unknown(f"no request has started the {task.kind} of {task.entity_name}")
+                    raise _Unknown(
+                        f"no logged request started the {task.kind} of {task.entity_name}"
+                    )
                 yield _CANCEL, vrm_pb2.CancelTaskRequest(request_id=started_by)
             case "/fusion.v1.Balancing/ApplyRecommendations":
                 answer = balancing_pb2.ApplyRecommendationsResponse.FromString(entry.answer)
@@ -98,7 +100,7 @@ class Translation:
             case "/fusion.v1.VmTransfers/ImportVm":
                 spec = self._specs.get(task.entity_name)
                 if spec is None:
-                    raise _Unknown(f"{task.entity_name} was imported, and exists no longer")
+                    raise _Unknown(f"{task.entity_name} was imported, and no longer exists")
                 if transfers_pb2.TransferPiece.FromString(entry.message).order.vm.memory:
                     raise _Unknown(f"{task.entity_name} was imported with its memory")
                 creation = vrm_pb2.CreateVmRequest(spec=spec)
@@ -145,4 +147,4 @@ def _applied(recommendation: balancing_pb2.Recommendation) -> tuple[str, Message
     if recommendation.action == "power-on":
         action = vrm_pb2.POWER_ACTION_ON
         return _POWER, vrm_pb2.PowerHostOrder(host=recommendation.host, action=action)
-    raise _Unknown(f"{recommendation.host} was switched off as power management recommended")
+    raise _Unknown(f"{recommendation.host} was powered off on a DPM recommendation")

@@ -87,7 +87,9 @@ class RuleEvaluation:
             series, is_repetition = not_yet_stored(series, stored.at(series.times_ms))
             disagree |= not is_repetition
         if disagree:
-            self._fail(rule, "another rule or a scrape has other values for its series; rename it")
+            self._fail(
+                rule, "its series conflicts with another rule or a scraped metric; rename it"
+            )
         self._write(series.with_labels(__name__=rule.name))
 
     def _results(self, rule: Rule) -> RuleSeries:
@@ -97,7 +99,7 @@ class RuleEvaluation:
             self._fail(rule, "several of its results have the same labels")
         exceeds_limit = series.present.sum(axis=0) > (rule.limit if rule.limit > 0 else np.inf)
         if exceeds_limit.any():
-            self._fail(rule, f"it has more results than the limit of its group, {rule.limit}")
+            self._fail(rule, f"it returns more results than its group's limit of {rule.limit}")
         series.present[:, is_ambiguous | exceeds_limit] = False
         return series
 

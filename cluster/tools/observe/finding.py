@@ -30,7 +30,9 @@ def find_subject(what: str | None) -> Run | Path:
             text = str(error).replace("--datacenter NAME", "'fusion observe NAME'")
             raise NothingRuns(text) from None
     if not what:
-        raise InvalidInput("NAME|DIR: empty; name a datacenter or a folder, or leave it out")
+        raise InvalidInput(
+            "NAME|DIR: empty; specify a datacenter or a folder, or omit the argument"
+        )
     folder, is_name = Path(what), not has_separator(what)
     if is_name and what in {run.datacenter for run in running()}:
         return find_run(what, None)
@@ -49,19 +51,21 @@ def find_subject(what: str | None) -> Run | Path:
 def _why_no_record(folder: Path) -> str:
     remedy = "'fusion sim FILE --for 10m --out DIR' records a run"
     if not folder.exists():
-        return f"there is no such folder; {remedy}"
+        return f"no such folder; {remedy}"
     if not folder.is_dir():
-        return f"a file, not the folder of a run; {remedy}"
+        return f"this is a file, not a run folder; {remedy}"
     if records := sorted(file.parent for file in folder.glob(f"*/{MANIFEST}")):
-        return f"a folder with several runs; choose one, such as 'fusion observe {records[0]}'"
+        return (
+            f"this folder contains several runs; choose one, such as 'fusion observe {records[0]}'"
+        )
     if (folder / _REPORT).exists() or (folder / TABLES).exists():
         return (
-            "a report, not the record of a run; only the report of a single simulated run can be "
-            "shown ('fusion chaos run FILE --report DIR'); for a live run, use --observe"
+            "this is a report, not a recorded run; only the report of a single simulated run can "
+            "be shown ('fusion chaos run FILE --report DIR'); for a live run, use --observe"
         )
     if (folder / FRAMES).exists():
         return (
-            "this run is still going, or was cut off; it can be shown once 'fusion sim' has ended "
-            "it"
+            "this run is still in progress, or was interrupted; it can be shown once 'fusion sim' "
+            "has finished"
         )
-    return f"no record of a simulated run (studies have no metrics); {remedy}"
+    return f"no simulated run is recorded here (studies have no metrics); {remedy}"

@@ -176,7 +176,7 @@ def _repeat(
     if scraper.failure is not None:
         raise scraper.failure
     if not scraper.scrapes:
-        raise FusionError("the run fails before its first scrape; 'fusion replay' shows why")
+        raise FusionError("the run failed before its first scrape; 'fusion replay' shows why")
     scraper.finish()
     return digest
 

@@ -61,7 +61,7 @@ def _check_groups(file: RuleFile) -> None:
     for group in file.groups:
         if unknown := sorted(group.keys() - _GROUP_KEYS):
             raise InvalidInput(
-                f"--rules {file.path}: a replay doesn't support '{unknown[0]}' of the group "
+                f"--rules {file.path}: a replay doesn't support '{unknown[0]}' in group "
                 f"{group['name']}; remove it, or use the file with 'fusion up --rules'"
             )
 
@@ -69,11 +69,11 @@ def _check_groups(file: RuleFile) -> None:
 def _obstacles(rule: Rule, grid: ScrapeGrid) -> Iterator[str]:
     for label in rule.labels_with_other_templates:
         yield (
-            f"its label {label} has a template other than {{{{ $labels.NAME }}}}; move that to an "
+            f"its label {label} uses a template other than {{{{ $labels.NAME }}}}; move it to an "
             "annotation"
         )
     if promql_text.reads_query_range(rule.expression):
-        yield "@ start() and @ end() would mean the ends of the run; remove them"
+        yield "@ start() and @ end() would refer to the start and end of the whole run; remove them"
     for window in promql_text.rate_windows(rule.expression):
         if promql_text.duration_ms(window) <= grid.interval_ms:
             yield (
@@ -83,8 +83,8 @@ def _obstacles(rule: Rule, grid: ScrapeGrid) -> Iterator[str]:
     length_ms = (grid.count - 1) * grid.interval_ms
     if rule.interval_ms and length_ms // rule.interval_ms >= MOST_EVALUATIONS:
         yield (
-            f"the interval of its group needs more than {MOST_EVALUATIONS:,} evaluations in this "
-            "run; raise or remove it"
+            f"its group's interval would need more than {MOST_EVALUATIONS:,} evaluations in this "
+            "run; raise or remove the interval"
         )
 
 
@@ -105,7 +105,7 @@ def _in_order(steps: Sequence[Step]) -> list[Step]:
         rule, *between, _ = (steps[number][0] for number in error.args[1])
         way = f" through {', '.join(each.name for each in between)}" if between else ""
         example = f', as in ALERTS{{alertname!="{rule.name}"}}' if rule.is_alert else ""
-        reason = f"it reads its own results{way}; leave them out of its expression{example}"
+        reason = f"it reads its own results{way}; exclude them from its expression{example}"
         raise _refusal(rule, reason) from None
 
 

@@ -23,7 +23,7 @@ def snapshot(file: Path) -> Iterator[sqlite3.Connection]:
     Raises ``sqlite3.Error`` or ``OSError``.
     """
     if not file.is_file():
-        raise FileNotFoundError(f"there is no file {file.name}")
+        raise FileNotFoundError(f"{file.name} not found")
     log = Path(f"{file}-wal")
     try:
         # Without a log nobody has it open, and a reader would leave one behind.

@@ -51,7 +51,7 @@ def run_in(folder: Path) -> Run:
         except FileNotFoundError:
             continue
         except (OSError, FusionError, AttributeError) as error:
-            damage = damage or str(error).removesuffix("; remove it by hand")
+            damage = damage or str(error).removesuffix("; remove it manually")
             continue
         if not recorded or Path(state.folder).name == folder.name:
             return Run(folder, state, recorded)
@@ -66,12 +66,12 @@ def datacenters(name: str | None = None) -> list[Path]:
     attach(name)
     found = [folder for folder in sorted(home().glob("*/")) if _runs(folder)]
     if not found:
-        raise NothingRuns(f"there is no run in {home()}; launch a datacenter with 'fusion up'")
+        raise NothingRuns(f"no runs found in {home()}; launch a datacenter with 'fusion up'")
     if name is None:
         return found
     names = [folder.name for folder in found]
     if name not in names:
-        hint = suggestion(name, names, f"there are {format_names(names, 5)}")
+        hint = suggestion(name, names, f"available: {format_names(names, 5)}")
         raise NothingRuns(f"datacenter {name} has no run on this machine; {hint}")
     return [home() / name]
 
@@ -93,7 +93,7 @@ def find_run(datacenter: str | None, wanted: str | None) -> Run:
         known = {run.name: run for folder in folders for run in _runs(folder)}
         if wanted not in known:
             names = sorted(known, reverse=True)
-            raise NotFound(f"--run: there is no run {wanted!r}; there are {format_names(names, 5)}")
+            raise NotFound(f"--run: run {wanted!r} not found; available: {format_names(names, 5)}")
         return run_in(known[wanted])
     run = _usual([current_run(folder) for folder in folders])
     if wanted is None:
@@ -106,10 +106,10 @@ def find_run(datacenter: str | None, wanted: str | None) -> Run:
 
 def _run_at(folder: Path, datacenter: str | None) -> Run:
     if not ((folder / "logs").is_dir() or any(folder.glob("*.sqlite"))):
-        raise InvalidInput(f"--run: {folder} is not the folder of a live run; see {home()}")
+        raise InvalidInput(f"--run: {folder} is not a live run's folder; see {home()}")
     run = run_in(folder)
     if datacenter not in (None, run.datacenter):
-        raise InvalidInput(f"--run: {folder} is a run of {run.datacenter}, not of {datacenter}")
+        raise InvalidInput(f"--run: {folder} belongs to {run.datacenter}, not {datacenter}")
     return run
 
 

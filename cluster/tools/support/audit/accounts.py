@@ -43,11 +43,11 @@ def check_accounts(run: Run, report: Report) -> None:
     except FileNotFoundError:  # the launch is not that far, or an earlier version had none
         first = None
     except (OSError, ValueError, TypeError):
-        report.unchecked.append(f"the password of the first user of {run.datacenter}: not readable")
+        report.unchecked.append(f"the first user's password in {run.datacenter}: not readable")
         first = None
     if first is not None:
         report.count("user")
-        remedy = f"launch without {login.PASSWORD_VARIABLE}, or with a long random one in it"
+        remedy = f"launch without {login.PASSWORD_VARIABLE}, or set it to a long random password"
         _report_password(run, first.user, first.password, remedy, report)
     report.count("user", len(stored.users))
     _check_passwords(run, stored.users, report)
@@ -60,14 +60,14 @@ def _stored(run: Run, report: Report) -> pb.ListAccountsResponse:
     found = pb.ListAccountsResponse()
     try:
         if file is None:
-            raise FileNotFoundError("the database of the VRM is not on this machine")
+            raise FileNotFoundError("the VRM database is not on this machine")
         with snapshot(file) as store:
             for table, messages in (("users", found.users), ("roles", found.roles)):
                 if table in tables_of(store):
                     for (raw,) in store.execute(f"SELECT message FROM {table} ORDER BY number"):
                         messages.add().ParseFromString(raw)
     except (OSError, sqlite3.Error, DecodeError, TypeError) as error:
-        report.unchecked.append(f"users of {run.datacenter}: {error}")
+        report.unchecked.append(f"users in {run.datacenter}: {error}")
     return found
 
 
@@ -83,7 +83,7 @@ def _like(name: str) -> tuple[str, ...]:
 def _check_passwords(run: Run, users: Sequence[pb.User], report: Report) -> None:
     each = max(1, MOST_GUESSES // max(1, len(users)))
     if users and each < len(_guesses(users[0].name)):
-        why = f"with {len(users)} users, only the {each} likeliest are tried for each"
+        why = f"with {len(users)} users, only the {each} most likely were tried per user"
         report.unchecked.append(f"some common passwords in {run.datacenter}: {why}")
 
     def password_of(user: pb.User) -> str | None:
@@ -98,7 +98,7 @@ def _check_passwords(run: Run, users: Sequence[pb.User], report: Report) -> None
     try:
         for user, password in zip(users, pool.map(password_of, users), strict=True):
             if password is not None:
-                remedy = "give the user a long random password through the REST interface"
+                remedy = "set a long random password for the user through the REST API"
                 _report_password(run, user.name, password, remedy, report)
     finally:
         pool.shutdown(cancel_futures=True)  # after Ctrl-C
@@ -106,14 +106,14 @@ def _check_passwords(run: Run, users: Sequence[pb.User], report: Report) -> None
 
 def _report_password(run: Run, name: str, password: str, remedy: str, report: Report) -> None:
     if password.lower() == name.lower():
-        text = "has its name as its password"
+        text = "uses the user name as the password"
     elif password in _like(name):
-        text = "has a password that is made of its name"
+        text = "has a password based on the user name"
     elif password.lower() in map(str.lower, COMMON):
         text = "has a common password"
     else:
         return
-    report.add(Level.HIGH, "passwords", f"user {name} of {run.datacenter}", text, remedy)
+    report.add(Level.HIGH, "passwords", f"user {name} in {run.datacenter}", text, remedy)
 
 
 def _check_roles(run: Run, first: str, stored: pb.ListAccountsResponse, report: Report) -> None:
@@ -122,7 +122,10 @@ def _check_roles(run: Run, first: str, stored: pb.ListAccountsResponse, report: 
     roles = {role.name for role in accounts.role_messages}
     for user in stored.users:
         if roles.isdisjoint(user.roles):
-            place, remedy = f"user {user.name} of {run.datacenter}", "give it a role, or delete it"
+            place, remedy = (
+                f"user {user.name} in {run.datacenter}",
+                "assign the user a role, or delete the user",
+            )
             report.add(Level.LOW, "roles", place, "has no role, but can log in", remedy)
     # With this right, a user can take all others.
     names = [
@@ -130,5 +133,5 @@ def _check_roles(run: Run, first: str, stored: pb.ListAccountsResponse, report: 
     ]
     if len(names) > 1:
         text = f"has {len(names)} administrators: {format_names(names, 10)}"
-        remedy = f"give all but {first} the role operator, which cannot manage users"
+        remedy = f"give everyone but {first} the operator role, which cannot manage users"
         report.add(Level.MEDIUM, "roles", f"datacenter {run.datacenter}", text, remedy)

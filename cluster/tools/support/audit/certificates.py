@@ -19,8 +19,8 @@ from cluster.tools.support.audit.findings import Level, Report
 CHECK = "certificate"
 SOON = timedelta(days=30)
 
-_OWN = "launch again, which makes a new one, or put another one there with its key"
-_GIVEN = "issue a new one, give it to all machines, and launch again"
+_OWN = "relaunch to generate a new one, or replace it and its key with your own"
+_GIVEN = "issue a new one, copy it to all machines, and relaunch"
 
 
 def check_certificates(state: RunState, report: Report) -> None:
@@ -59,7 +59,7 @@ def check_certificate(file: Path, names: Sequence[str] | None, remedy: str, repo
         subject = chain[0].subject.get_attributes_for_oid(x509.NameOID.COMMON_NAME)
         present = {str(each.value) for each in subject}
     if lacking := [name for name in names or () if not _covers(present, name)]:
-        text = f"lacks the names by which clients reach it: {', '.join(lacking)}"
+        text = f"is missing names that clients use to reach it: {', '.join(lacking)}"
         report.add(Level.MEDIUM, CHECK, file, text, remedy)
 
 

@@ -28,12 +28,12 @@ _MOST = 10
 def check_home(home: Path, report: Report) -> None:
     """Check the folder of all datacenters, whose names are no secret."""
     if not can_keep_secrets(home):
-        text = "is outside your profile: others may read the tokens and keys in it"
+        text = "is outside your profile: others may be able to read the tokens and keys in it"
         remedy = "unset FUSION_HOME, or choose a folder in your profile"
         report.add(Level.MEDIUM, CHECK, home, text, remedy)
     if not Feature.FILE_MODES.is_available:
         report.unchecked.append(
-            f"access rights of the files in {home}: {system_title()} has no modes"
+            f"file permissions in {home}: {system_title()} doesn't use file modes"
         )
         return
     mode = home.stat().st_mode
@@ -64,7 +64,7 @@ def check_leftovers(run: Run, report: Report) -> None:
             remedy = "rm " + shell.join(str(folder / name) for name in left)
             if folder == run.folder and run.recorded:
                 remedy = f"fusion down -d {run.datacenter}"
-            text = f"has ended, and still has {', '.join(left)}"
+            text = f"has ended, but still contains {', '.join(left)}"
             report.add(Level.LOW, "passwords", folder, text, remedy)
 
 
@@ -78,7 +78,7 @@ def _check_tree(top: Path, report: Report) -> None:
         if len(findings) <= _MOST or level is Level.HIGH:
             report.findings += findings
             continue
-        text = f"{format_count(len(findings), 'file')} are open to others, such as "
+        text = f"{format_count(len(findings), 'file')} are accessible to others, such as "
         remedy = f"chmod -R go= {shell.quote(str(top))}"
         report.add(level, CHECK, top, text + findings[0].place, remedy)
 
@@ -123,5 +123,5 @@ def _secret_in(path: Path, mode: int) -> str:
     if path.name == "run.json" or any(path.match(name) for name in CREDENTIALS):
         return "the password or token in it"
     if path.name.startswith("vrm.sqlite") or path.name == "fingerprints.json":
-        return "the hashes of passwords in it"
+        return "the password hashes in it"
     return ""

@@ -56,9 +56,7 @@ def check_ports(state: RunState, report: Report, tables: SocketTables | None = N
     if not has_found_any and tables.may_omit_sockets:  # every datacenter has some
         unread = [process.name for process in processes]
     if unread:
-        report.unchecked.append(
-            f"ports of {', '.join(unread)}: the system does not show their sockets"
-        )
+        report.unchecked.append(f"ports of {', '.join(unread)}: the OS doesn't show their sockets")
     if state.tls:
         hint = "; run 'fusion audit' on each" if state.supervisor else ""
         report.unchecked.append(f"the other machines of {state.datacenter}{hint}")
@@ -80,8 +78,8 @@ def judge(state: RunState, process: Process, listeners: Sequence[Listener], repo
         place = f"{each} of {process.name} (pid {process.pid})"
         if each.address.is_loopback:
             if not (known or of_ray):
-                remedy = "find the code that opens it, such as a policy, and remove that"
-                report.add(Level.LOW, CHECK, place, "is not a port of the emulator", remedy)
+                remedy = "find and remove the code that opens it, such as a policy"
+                report.add(Level.LOW, CHECK, place, "is not one of the emulator's ports", remedy)
         elif known and (each.port in secure or (state.tls and not each.address.is_unspecified)):
             continue
         elif not (of_ray and state.tls):  # several machines require Ray's token
@@ -89,11 +87,11 @@ def judge(state: RunState, process: Process, listeners: Sequence[Listener], repo
 
 
 def _report_open(listener: Listener, place: str, report: Report, *, of_ray: bool) -> None:
-    where = "all interfaces" if listener.address.is_unspecified else "an address beyond loopback"
+    where = "all interfaces" if listener.address.is_unspecified else "a non-loopback address"
     remedy = (
         "launch without --ray-address, or start that Ray with RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER=0"
         if of_ray
-        else "bind it to 127.0.0.1, or end what opened it; 'fusion down' closes it"
+        else "bind it to 127.0.0.1, or stop whatever opened it; 'fusion down' closes it"
     )
     report.add(Level.HIGH, CHECK, place, f"listens on {where} without TLS", remedy)
 

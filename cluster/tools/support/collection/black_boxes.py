@@ -46,7 +46,7 @@ def write_black_boxes(
     for copy in copies:
         by_host[copy.host].append(copy)
     if without := [host for host in hosts if host not in by_host]:
-        folder.miss(f"{BLACK_BOXES}/", f"there is none of {format_names(without, 50)}")
+        folder.miss(f"{BLACK_BOXES}/", f"none found for {format_names(without, 50)}")
     boxes = [box for each in by_host.values() for box in distinct(each)]
     newest_s = max((box.journal.until_s for box in boxes), default=0.0)
     entries: list[Entry] = []
@@ -67,7 +67,7 @@ def write_black_boxes(
         if BLACK_BOXES in folder.parts:
             _write(box, math.inf if whole else _LAST_S, folder)
     if shortened and BLACK_BOXES in folder.parts:
-        why = f"{shortened} boxes without an incident have only their last {_LAST_S:g} s"
+        why = f"{shortened} boxes without an incident were trimmed to their last {_LAST_S:g} s"
         folder.miss(f"{BLACK_BOXES}/", why)
     return entries
 

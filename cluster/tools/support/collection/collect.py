@@ -96,7 +96,7 @@ def _read_history(
     logged = collect_logs(run, period, folder, _names(run))
     entries += [entry for entry in logged if entry.event not in stored]
     if records.attempts is not None:
-        with folder.attempt("gaps of clients"):
+        with folder.attempt("client gaps"):
             entries += gap_entries(records.attempts, datacenter)
     return entries
 
@@ -108,15 +108,15 @@ def _removed_hosts(datacenter: dict[str, Any]) -> set[str]:
 
 
 def _ask(run: Run, arrays: Sequence[str], removed: set[str], folder: Folder) -> Answers:
-    what = "answers of the parties"
+    what = "component responses"
     if run.state is not None and run.running:
         with folder.attempt(what):
             present = {it: at for it, at in run.state.addresses.items() if it not in removed}
             return ask_parties(replace(run.state, addresses=present), arrays, folder)
     elif run.damage:
-        folder.miss(what, f"their addresses are not known: {run.damage}")
+        folder.miss(what, f"their addresses are unknown: {run.damage}")
     else:  # their ports may belong to another datacenter by now
-        folder.miss(what, "this machine has no process of the run on record that still runs")
+        folder.miss(what, "none of the run's recorded processes are still running on this machine")
     return Answers()
 
 
@@ -134,6 +134,6 @@ def _names(run: Run) -> set[str]:
 def _note_empty_parts(folder: Folder) -> None:
     for part in PARTS:
         if part not in folder.parts:
-            folder.miss(f"{part}/", "left out by --only")
+            folder.miss(f"{part}/", "excluded by --only")
         elif not (folder.path / part).exists():
-            folder.miss(f"{part}/", "the run has nothing for it on this machine, in this period")
+            folder.miss(f"{part}/", "the run has no such data on this machine for this period")

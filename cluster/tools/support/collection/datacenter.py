@@ -29,12 +29,12 @@ def read_datacenter(run: Path) -> tuple[dict[str, Any], str]:
         tree = {key: tree[key] for key in tree if key != "format"}  # of the file, not a field
         names = [each["name"] for key in ("hosts", "arrays", "clients") for each in tree[key]]
         if not all(isinstance(name, str) for name in names):
-            raise TypeError("a name is not a text")
+            raise TypeError("a name is not a string")
         return tree, ""
     except FileNotFoundError:
         if (run / "datacenter.pickle").exists():
             return {}, "an earlier version saved it as code; state/vrm has clusters, hosts and VMs"
-        return {}, f"there is no {file_of(run).name}; the launch may have failed before it"
+        return {}, f"{file_of(run).name} not found; the launch may have failed before writing it"
     except (OSError, ValueError, TypeError, KeyError) as error:
         return {}, f"{file_of(run).name} cannot be read ({type(error).__name__}: {error})"
 

@@ -16,10 +16,10 @@ class Topic(Enum):
     VERDICT = "Verdicts"
     RESTART = "Restarts"
     ALARM = "Alarms"
-    GAP = "Gaps of clients"
-    ERROR = "Errors of processes"
-    WARNING = "Warnings of processes"
-    REQUEST = "Requests of operators, and failed tasks"
+    GAP = "Client gaps"
+    ERROR = "Process errors"
+    WARNING = "Process warnings"
+    REQUEST = "Operator requests and failed tasks"
 
 
 class Entry(NamedTuple):

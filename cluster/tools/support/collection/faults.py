@@ -55,7 +55,7 @@ def _text(row: dict[str, Any]) -> str:
         if key not in (*_COMMON, "name", "healed")
     ]
     details = f" ({'; '.join(parameters)})" if parameters else ""
-    text = f"{row['kind']} of {format_names(row['targets'], 12)}{details}"
+    text = f"{row['kind']} on {format_names(row['targets'], 12)}{details}"
     if not row["healed"]:
         return f"{text}, not healed"
     return f"{text}, healed after {row['lasts_s']:.1f} s" if row["lasts_s"] else text

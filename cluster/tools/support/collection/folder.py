@@ -126,7 +126,7 @@ def packed(target: Path) -> Iterator[Path]:
     """
     with reported(target):
         if not is_free(target):
-            raise Refused(f"--out: {target} or its archive exists already; name a new folder")
+            raise Refused(f"--out: {target} or its archive already exists; choose a new folder")
         target.parent.mkdir(parents=True, exist_ok=True)
         hidden = Path(tempfile.mkdtemp(prefix=".fusion-", suffix=".part", dir=target.parent))
     try:

@@ -40,17 +40,17 @@ def read_attempts(store: sqlite3.Connection, folder: Folder) -> ClientAttempts |
         names = dict(store.execute("SELECT number, name FROM clients").fetchall())
         sums = _read_sums(store)
     except (FusionError, sqlite3.Error, ValueError, TypeError, OverflowError) as error:
-        folder.miss("gaps of clients", error)
+        folder.miss("client gaps", error)
         return None
     if last - first >= MOST_ATTEMPTS:
         why = f"only the last {MOST_ATTEMPTS:,} requests were read"
-        folder.miss(f"gaps of clients before {attempts['sent_s'][0]:.1f} s", why)
+        folder.miss(f"client gaps before {attempts['sent_s'][0]:.1f} s", why)
         return ClientAttempts(attempts, names, {})
     if sums:
         before = f" before {attempts['sent_s'][0]:.1f} s" if len(attempts) else ""
-        folder.miss(f"single requests of clients{before}", "the gateway keeps only their sums")
+        folder.miss(f"individual client requests{before}", "the gateway keeps only their totals")
     if since_s := max((each.gaps_since_s for each in sums.values()), default=0.0):
-        folder.miss(f"some gaps of clients before {since_s:.1f} s", "the gateway keeps the latest")
+        folder.miss(f"some client gaps before {since_s:.1f} s", "the gateway keeps only the latest")
     return ClientAttempts(attempts, names, sums)
 
 
@@ -78,7 +78,7 @@ def gap_entries(found: ClientAttempts, datacenter: Mapping[str, Any]) -> Iterato
             lasts = to_s == last["ended_s"] and last["outcome"] != RequestOutcome.ANSWERED
             first, end = np.searchsorted(attempts["ended_s"], (from_s, to_s), side="right")
             length = f"{to_s - from_s:.1f} s{', up to its last request' if lasts else ''}"
-            text = f"{who}: no answer for {length}{_failures(attempts[first:end])}"
+            text = f"{who}: no response for {length}{_failures(attempts[first:end])}"
             yield Entry(from_s, Topic.GAP, text, math.inf if lasts else to_s)
 
 

@@ -59,11 +59,13 @@ def _failover(row: Row) -> Entry:
         return Entry(
             row["detected_s"],
             Topic.RESTART,
-            f"{text}runs on {row['to_host']}, {after}",
+            f"{text}running on {row['to_host']}, {after}",
             row["running_s"],
         )
     until_s = None if row["outcome"] else math.inf
-    return Entry(row["detected_s"], Topic.RESTART, text + (row["outcome"] or "under way"), until_s)
+    return Entry(
+        row["detected_s"], Topic.RESTART, text + (row["outcome"] or "in progress"), until_s
+    )
 
 
 def _alarm(row: Row) -> Entry:
@@ -84,5 +86,5 @@ def _request(row: Row) -> Entry:
 def _task(row: Row) -> Entry | None:
     if row["status"] != "failed":
         return None
-    text = f"task {row['kind']} of {row['entity_name']} failed: {row['reason']}"
+    text = f"task {row['kind']} for {row['entity_name']} failed: {row['reason']}"
     return Entry(row["ended_s"], Topic.REQUEST, text)

@@ -61,8 +61,8 @@ def _copy_supervisor_logs(places: ProgramPlaces, period: Period, folder: Folder)
     """Copy what happened to real programs, without their commands and their output."""
     if not places.folder.is_dir():
         return []
-    why = "they may have secrets and data of any kind; 'fusion vm logs' shows them"
-    folder.miss("logs of real programs", why)
+    why = "they may contain secrets or any other data; view them with 'fusion vm logs'"
+    folder.miss("real program logs", why)
     with folder.attempt(f"{LOGS}/programs.jsonl"):
         events = (it for it in read_log(places.events) if it["at_s"] >= period.from_s)
         rows = ({key: it[key] for key in included.PROGRAM_EVENT_KEYS if key in it} for it in events)
@@ -126,7 +126,7 @@ def _copy_log(file: Path, period: Period, folder: Folder, *, known: bool) -> lis
     if file.name == included.API_AUDIT:
         lines = [(at_s, _audited(line)) for at_s, line in lines]
     elif lines and not known and all(line.get("process") != file.stem for _, line in lines):
-        folder.miss(name, "not the log of a process")
+        folder.miss(name, "not a process log")
         return []
     if damaged:
         folder.miss(name, f"{format_count(damaged, 'damaged line')}, kept as text")
@@ -169,7 +169,7 @@ def _entries(process: str, lines: list[tuple[float, Line]]) -> Iterator[Entry]:
         if event == "starting":
             starts += 1
             if starts > 1:
-                yield Entry(at_s, Topic.RESTART, f"the process of {process} starts again")
+                yield Entry(at_s, Topic.RESTART, f"the {process} process restarted")
         elif event == CUT_BY_OPERATOR:
             yield Entry(at_s, Topic.FAULT, f"{event} of {line.get('host')} (fusion host crash)")
         elif (topic := _TOPICS.get(str(line.get("level")))) and not event.startswith("fault "):

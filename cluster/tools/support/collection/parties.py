@@ -65,7 +65,9 @@ def ask_parties(state: RunState, arrays: Collection[str], folder: Folder) -> Ans
         if kinds[process] == _HOSTS:
             powered = {host.get("name") for host in reply.get("hosts", ())}
             lost = [host for host in hosts if host not in powered]
-            answers.silent |= dict.fromkeys(lost, f"has no power; its process {process} answers")
+            answers.silent |= dict.fromkeys(
+                lost, f"is powered off; its process {process} is responding"
+            )
     for host in answers.documents.get(BMC, {}).get("hosts", ()):
         if host in answers.silent:
             answers.silent[host] += "; power control reports it as off"
@@ -92,7 +94,7 @@ async def _ask_all(state: RunState, kinds: Mapping[str, str]) -> list[dict[str, 
 
     async def ask(name: str) -> dict[str, Any] | str:
         if tls is None and not is_loopback(state.addresses[name]):
-            return "was not asked, since the files for TLS are not known here"
+            return "was not queried, because the TLS files are not known on this machine"
         method = method_of(f"/fusion.v1.{_QUESTIONS[kinds[name]]}")
         try:
             call: Any = network.channel(name).unary_unary(method.name)
@@ -101,7 +103,7 @@ async def _ask_all(state: RunState, kinds: Mapping[str, str]) -> list[dict[str, 
             older = failure.code() is grpc.StatusCode.UNIMPLEMENTED
             return {} if older else _reason(failure)
         except (OSError, DecodeError) as error:
-            return f"cannot be asked: {error}"
+            return f"cannot be queried: {error}"
 
     try:
         return await asyncio.gather(*map(ask, kinds))
@@ -111,10 +113,10 @@ async def _ask_all(state: RunState, kinds: Mapping[str, str]) -> list[dict[str, 
 
 def _reason(failure: grpc.aio.AioRpcError) -> str:
     if failure.code() is grpc.StatusCode.DEADLINE_EXCEEDED:
-        return f"does not answer within {PATIENCE_S:g} s"
+        return f"did not respond within {PATIENCE_S:g} s"
     if failure.code() is grpc.StatusCode.UNAVAILABLE:
-        return "does not answer: no connection"
-    return f"answers with an error: {failure.details()}"
+        return "is not responding: no connection"
+    return f"responded with an error: {failure.details()}"
 
 
 def _why(state: RunState, name: str, reason: str) -> str:
@@ -135,5 +137,5 @@ def _process_state(state: RunState, name: str) -> str:
     if process is None:
         return "its process is dead"
     if stopped(process):
-        return f"its process {process.pid} hangs (stopped by a signal)"
-    return f"its process {process.pid} runs"
+        return f"its process {process.pid} is hung (stopped by a signal)"
+    return f"its process {process.pid} is running"

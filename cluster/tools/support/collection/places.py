@@ -34,7 +34,7 @@ def note_absent_files(
 ) -> None:
     """Name the logs and databases that ``whole`` does not have, and where they are."""
     if site := other_site(run.folder):
-        folder.miss(f"site {site}", f"it has a run of its own: fusion collect -d {site}")
+        folder.miss(f"site {site}", f"it has its own run: fusion collect -d {site}")
     state = run.state
     elsewhere: dict[str, list[str]] = defaultdict(list)
     for name in state.metrics_urls if state else ():
@@ -48,10 +48,10 @@ def note_absent_files(
         if machine and (whole is run or not has_log):
             elsewhere[machine].append(name)
         elif not has_log:
-            folder.miss(f"{LOGS}/{name}.jsonl", "there is no such file; the process never ran here")
+            folder.miss(f"{LOGS}/{name}.jsonl", "no such file; the process never ran here")
     for machine, names in elsewhere.items():
         why = f"it has the logs, black boxes and databases of {', '.join(names)}"
-        folder.miss(f"machine {machine}", f"{why}; run 'fusion collect' there too")
+        folder.miss(f"machine {machine}", f"{why}; also run 'fusion collect' there")
     clients = [GATEWAY] if state and GATEWAY in state.addresses else []
     for role in (VRM, *arrays, *clients):
         if role not in with_database:

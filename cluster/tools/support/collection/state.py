@@ -87,7 +87,9 @@ class _Reader:
             if self.copy(node / f"{VRM if role == VRM else 'array'}.sqlite", role):
                 self.records.nodes[role] = node.name
                 if not node_state_of(node)[1]:
-                    why = f"from {node.name}, which was not active: the last changes may be absent"
+                    why = (
+                        f"from {node.name}, which was not active: the latest changes may be missing"
+                    )
                     self._folder.miss(f"{STATE}/{role}", why)
                 return
 
@@ -155,7 +157,7 @@ class _Reader:
                     row[column] = word_of.get(row[column], row[column])
                 yield row
         except (sqlite3.Error, UnicodeDecodeError) as error:
-            self._folder.miss(place, f"not all rows can be read: {error}")
+            self._folder.miss(place, f"some rows can't be read: {error}")
 
 
 def _kind_of(file: Path, tables: list[str]) -> str:

@@ -40,12 +40,16 @@ def summary_text(
     begin = "the launch" if math.isinf(period.from_s) else f"{max(period.from_s, 0):.1f} s"
     sections = [
         f"# Summary of {_plain(clean(run.datacenter))}, {_plain(run.folder.name)}",
-        f"{_condition(run)} This covers the time from {begin} to {period.to_s:.1f} s. Times are in "
-        f"UTC, and in emulated seconds since the launch at {period.date(0)} (speed "
-        f"{period.speed:g}). `missing.md` names what this collection lacks.",
+        f"{_condition(run)} This summary covers {begin} to {period.to_s:.1f} s. Times are in UTC, "
+        f"and in emulated seconds since the launch at {period.date(0)} (speed {period.speed:g}). "
+        "`missing.md` lists what was not collected.",
     ]
     if run.running:
-        otherwise = "All parties answer." if answers.documents else "No party could be asked."
+        otherwise = (
+            "All components are responding."
+            if answers.documents
+            else "No component could be queried."
+        )
         sections += ["## Now", _block(map(clean, _present(answers)), otherwise)]
     for topic in Topic:
         lines = _lines([each for each in ordered if each.topic is topic], period, clean)
@@ -55,26 +59,26 @@ def summary_text(
         for each in ordered
         if each.topic not in _NOT_IN_COURSE
     ]
-    sections += ["## Course of events", _block(_lines(course, period, clean))]
+    sections += ["## Timeline", _block(_lines(course, period, clean))]
     return "\n\n".join(sections) + "\n"
 
 
 def missing_text(missing: Sequence[tuple[str, str]], clean: Clean) -> str:
     lines = (clean(f"{what} - {why}") for what, why in dict.fromkeys(missing))
     return (
-        f"# Missing\n\n{_block(lines, 'Nothing is missing.', longest=None)}\n\n"
-        "Always left out: keys, logins, tokens, the table `users`, data of guests, labels and "
-        "definitions of objects, environment variables, and paths of webhooks.\n"
+        f"# Missing\n\n{_block(lines, 'Nothing is missing.', longest=None)}\n\nAlways excluded: "
+        "keys, logins, tokens, the `users` table, guest data, object labels and definitions, "
+        "environment variables, and webhook paths.\n"
     )
 
 
 def _condition(run: Run) -> str:
     if run.running:
-        return "The datacenter runs."
+        return "The datacenter is running."
     if run.recorded:
-        return "All processes of the datacenter are dead, and it was not shut down."
+        return "The datacenter was not shut down, but all its processes are dead."
     if run.state is None:
-        return "This machine has no state of the run: it has ended, or was launched elsewhere."
+        return "This machine has no state for the run: it has ended, or was launched elsewhere."
     return "The run has ended."
 
 
@@ -93,7 +97,7 @@ def _present(answers: Answers) -> Iterator[str]:
             used, size = each.get("allocated_bytes", 0), each.get("capacity_bytes", 0)
             if size and used >= _NEARLY_FULL * size:
                 share = f"{100 * used / size:.0f} % of {format_size(size)}"
-                yield f"datastore {each.get('name')} of {array}: {share} are in use"
+                yield f"datastore {each.get('name')} on {array}: {share} used"
 
 
 def _by_state(title: str, rows: Iterable[Mapping[str, Any]], usual: Sequence[str]) -> Iterator[str]:

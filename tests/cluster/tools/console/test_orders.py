@@ -154,11 +154,14 @@ def test_a_protected_vm_offers_what_its_standby_allows(operator: Operator) -> No
         ({"do": "vm.start", "vm": "web-05\n"}, "vm: must not contain line breaks"),
         ({"do": "vm.start", "vm": "web-05", "host": "cna-01"}, "host: unknown key; valid keys: vm"),
         ({"do": "host.power-off", "host": "cna-01", "vms": "eat"}, "vms: must be one of refuse,"),
-        ({"do": "alarm.clear", "serials": [True]}, "serials: write a whole number"),
-        ({"do": "alarm.clear", "serials": []}, "serials: write a list"),
+        ({"do": "alarm.clear", "serials": [True]}, "serials: must be a whole number"),
+        ({"do": "alarm.clear", "serials": []}, "serials: must be a list"),
         ({"do": "vm.explode", "vm": "web-05"}, "do: must be one of vm.start,"),
         ({"do": ["vm.start"]}, "do: must be one of vm.start,"),
-        ({"do": "network.trace", "source": "a", "destination": "b", "port": 1e9}, "port: write a"),
+        (
+            {"do": "network.trace", "source": "a", "destination": "b", "port": 1e9},
+            "port: must be a",
+        ),
     ],
 )
 def test_wrong_documents_are_refused_with_the_field(
@@ -183,13 +186,13 @@ def test_only_allowed_orders_are_offered_and_carried_out(operator: Operator) -> 
     assert {"vm.look", "network.trace"} <= set(offered)
     for do, order in ORDERS.items():
         if do not in offered:
-            with pytest.raises(FusionError, match=f"lacks the right {order.right}"):
+            with pytest.raises(FusionError, match=f"doesn't have the {order.right} permission"):
                 operator.ask(do, viewer, vm="web-06")
 
 
 def test_an_order_waits_for_the_vrm_and_then_gives_up(operator: Operator) -> None:
     operator.world.vrm_process.kill()
-    with pytest.raises(Away, match="does not answer"):
+    with pytest.raises(Away, match="is not responding"):
         operator.ask("vm.stop", vm="web-06", request="later")
     operator.world.run(operator.world.start_vrm())
     operator.wait(20)
@@ -254,5 +257,5 @@ def test_wrong_forms_are_refused(operator: Operator, do: str, document: dict, re
 
 @pytest.mark.parametrize("do", ["vm.create", "drs.set", "host.heal"])
 def test_using_vms_is_not_enough_to_manage_them_or_hosts(operator: Operator, do: str) -> None:
-    with pytest.raises(FusionError, match="right"):
+    with pytest.raises(FusionError, match="permission"):
         operator.ask(do, Visitor("bob", frozenset({Right.VIEW, Right.USE_VMS})))

@@ -123,7 +123,7 @@ def test_what_a_missing_row_was_about_stays_as_it_was(name: str, tmp_path: Path)
     ("before", "after", "reason"),
     [
         ("state", "Zustand", "hosts.csv: column 'state' is missing from the header"),
-        ("0.5,cna-01", "00:05 Uhr,cna-01", "time_s is '00:05 Uhr'"),
+        ("0.5,cna-01", "00:05 Uhr,cna-01", "time_s must be a number, but one row has '00:05 Uhr'"),
     ],
 )
 def test_tables_that_make_no_sense_are_refused(

@@ -116,7 +116,7 @@ async def test_sessions_outlive_the_console_and_the_vrm(site: Site) -> None:
 @in_loop
 async def test_without_the_vrm_only_the_first_user_can_log_in(site: Site) -> None:
     site.vrm.away = True
-    with pytest.raises(FusionError, match="VRM does not answer"):
+    with pytest.raises(FusionError, match="VRM is not responding"):
         await site.users.log_in("eva", "right", "client")
     visitor = await site.users.visitor(await site.users.log_in("admin", "first", "client"))
     assert visitor is not None

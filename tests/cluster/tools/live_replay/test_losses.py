@@ -83,7 +83,7 @@ def test_a_silence_is_no_death() -> None:
     found = losses(events)
     assert found.faults == []
     assert [*found.unexplained] == [
-        "a missed heartbeats without a fault, first at 103.0 s, as happens on a busy machine"
+        "a missed heartbeats without a fault, first at 103.0 s; this can happen on a busy machine"
     ]
     cut = fault(FaultKind.PARTITION, 99.0, 10.0, "a")
     explained = losses(events, cut)

@@ -45,7 +45,10 @@ def test_a_cancelled_task_is_named_by_its_request() -> None:
 def test_a_task_of_the_vrm_itself_cannot_be_cancelled_again() -> None:
     answer = task(7, "i-00000001", "web-01", "vm.migrate")
     found = translated(entry(1, "Vrm/CancelTask", vrm.CancelTaskRequest(id="t-000007"), answer))
-    assert found == ([], ["CancelTask at 10.0 s: no request has started the vm.migrate of web-01"])
+    assert found == (
+        [],
+        ["CancelTask at 10.0 s: no logged request started the vm.migrate of web-01"],
+    )
 
 
 def test_identities_of_later_objects_become_names_at_any_depth() -> None:

@@ -35,7 +35,7 @@ def test_panels_and_alerts_have_the_causes_and_seconds_of_the_account(story, tmp
     for phase in account["phases"]:
         lost_s[phase["cause"]] += phase["lost_s"]
     with replayed(tmp_path, "report") as replay:
-        rows = replay.dashboard("availability").rows("Downtime of services by cause")
+        rows = replay.dashboard("availability").rows("Service downtime by cause")
         assert {row["cause"]: row["downtime"] for row in rows} == within(0.1, lost_s)
         assert firing_s(replay, "FusionServiceDown") == pytest.approx(
             account["lost_s"], abs=SCRAPE_S
@@ -48,7 +48,7 @@ def test_panels_and_alerts_have_the_causes_and_seconds_of_the_account(story, tmp
             replay.dashboard("datacenter", at_s).rows("Down now"), key=lambda row: row["kind"]
         )
     assert (service["name"], guest["name"]) == ("shop", "app")
-    assert service["waits for"] == guest["waits for"] == "boot of app (vms.boot)"
+    assert service["waiting for"] == guest["waiting for"] == "boot of app (vms.boot)"
     assert service["down for"] + service["back in"] == pytest.approx(account["lost_s"], abs=2)
 
 
@@ -99,7 +99,7 @@ def test_a_selection_shows_only_its_clusters(tmp_path):
         assert two.rows("Down now") == []
         assert len(replay.dashboard("datacenter", 80, cluster=["test"]).rows("Down now")) == 1
         assert replay.dashboard("vm", cluster=["prod.eu"]).options("vm") == ["vm1"]
-    is_at_risk = [rows[name]["survives a host"] for name in names]
+    is_at_risk = [rows[name]["survives host loss"] for name in names]
     assert is_at_risk == [1, 0, 1]
     assert [rows[name]["vCPUs per core"] for name in names] == pytest.approx([0.5, 1 / 6, 0.5])
     assert [rows[name]["memory committed"] for name in names] == pytest.approx([0.25, 1 / 12, 0.25])

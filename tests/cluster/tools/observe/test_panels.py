@@ -92,7 +92,7 @@ def test_a_lost_quorum_is_shown_as_in_the_status(panels: Panels) -> None:
     }
     rows = panels.rows("datacenter", "Hosts", 310)
     states = {row["host"]: SHOWN_STATES[int(row["state"])][0] for row in rows}
-    assert states == {"h1": "dead", "h2": "silent", "h3": "no quorum", "h4": "no quorum"}
+    assert states == {"h1": "dead", "h2": "not responding", "h3": "no quorum", "h4": "no quorum"}
     for at_s, lost in ((45, 0), (150, 1), (265, 0)):
         shown = panels.replay.dashboard("datacenter", at_s)
         panel = shown.panel("VMs lost or frozen")
@@ -105,7 +105,7 @@ def test_an_alert_about_clients_names_their_vm(panels: Panels) -> None:
     cause, symptom = alerts["FusionHostDown"], alerts["FusionClientsUnanswered"]
     assert (cause["role"], cause["about"]) == ("cause", "h1")
     assert (symptom["role"], symptom["about"]) == ("symptom", "on-h1")
-    assert "h1" in symptom["outage began with"].split()
+    assert "h1" in symptom["outage trigger"].split()
     assert cause["place"] < symptom["place"]
 
 
@@ -113,13 +113,13 @@ def test_an_alert_that_has_ended_stays_below_those_that_fire(panels: Panels) -> 
     alerts = {row["alert"]: row for row in panels.rows("datacenter", "Alerts", 270)}
     ended, firing = alerts["FusionVmDown"], alerts["FusionHostDown"]
     assert (ended["severity"], ended["about"]) == (0, "on-h1")
-    assert "h1" in ended["outage began with"].split()
+    assert "h1" in ended["outage trigger"].split()
     assert firing["severity"] > 0
     assert firing["place"] < ended["place"]
 
 
 def test_a_restart_names_the_dead_host_and_the_new_one(panels: Panels) -> None:
-    (row,) = panels.rows("availability", "Restarts by high availability", 270)
+    (row,) = panels.rows("availability", "HA restarts", 270)
     assert (row["VM"], row["lost on"], row["restarted on"]) == ("on-h1", "h1", "h2")
 
 
@@ -134,7 +134,7 @@ def test_a_migration_is_listed_and_marked_after_its_end(panels: Panels) -> None:
 
 
 def test_the_error_budget_is_that_of_the_summary(panels: Panels) -> None:
-    (row,) = panels.rows("datacenter", "Services and their objectives", END_S)
+    (row,) = panels.rows("datacenter", "Services and objectives", END_S)
     (shop,) = panels.outcome.services
     assert (row["error budget"], row["period (days)"]) == (2592, 30)
     assert row["error budget used"] == pytest.approx(shop.error_budget_used, rel=0.02)

@@ -52,7 +52,7 @@ def test_a_power_cut_is_shown_in_a_range_that_has_no_metrics_of_the_vrm(replay):
 
 def area_and_downtime_s(shown):
     """Return the area above the line of the service, and its downtime in the table."""
-    (shop,) = shown.rows("Services and their objectives")
+    (shop,) = shown.rows("Services and objectives")
     shares = shown.lines("Availability")["service shop"].values()
     return sum(SCRAPE_S * (1 - share) for share in shares), shop["downtime"]
 
@@ -101,7 +101,7 @@ def states_at(shown, title, at_s):
         ("host", "State", {"h1": "normal"}, {"h1": "no metrics"}),
         (
             "datacenter",
-            "States of hosts",
+            "Host states",
             dict.fromkeys(("h1", "h2", "h3"), "normal"),
             dict.fromkeys(("h1", "h2", "h3"), "no metrics"),
         ),
@@ -118,7 +118,7 @@ def test_timelines_show_a_power_cut(replay, dashboard, title, healthy, in_the_cu
     [
         ("balancing", "Unbalanced clusters"),
         ("network", "Failed uplinks"),
-        ("network", "Outdated hosts"),
+        ("network", "Hosts out of sync"),
     ],
 )
 def test_counts_of_problems_have_no_value_without_evidence(replay, dashboard, title):
@@ -133,7 +133,7 @@ def test_states_are_unknown_and_not_healthy_while_only_the_vrm_is_down(tmp_path)
     recorded(tmp_path, estate("none", *VMS), 61.0, Fault(FaultKind.VRM_CRASH, 40.0, 90.0, ("vrm",)))
     with replayed(tmp_path, "run") as replay:
         shown = replay.dashboard("datacenter", 60)
-        for title in ("States of hosts", "Survives the loss of a host"):
+        for title in ("Host states", "Survives a host loss"):
             assert set(states_at(shown, title, 60).values()) == {"unknown (no VRM)"}, title
         lines = shown.lines("Availability")
     assert {name for name, line in lines.items() if 60 in line} == {"client requests"}

@@ -57,7 +57,7 @@ def test_these_rules_are_accepted(rule):
         ({"record": "a", "expr": "up or a"}, "reads its own results"),
         ({"alert": "A", "expr": "count(ALERTS) > 3"}, 'ALERTS{alertname!="A"}'),
         ({"alert": "A", "expr": "ALERTS_FOR_STATE{alertname=~`A|B`}"}, "reads its own results"),
-        ({"alert": "A", "expr": "up", "labels": {"a": "{{ $value }}"}}, "its label a has"),
+        ({"alert": "A", "expr": "up", "labels": {"a": "{{ $value }}"}}, "its label a uses"),
         ({"alert": "A", "expr": "up @ end()"}, "@ end()"),
         ({"alert": "A", "expr": 'rate(up{a="}"}[1s])'}, "[1s] needs two samples"),
     ],

@@ -179,5 +179,8 @@ def test_rules_of_one_name_share_their_series(server: PrometheusServer) -> None:
 def test_a_recording_may_repeat_stored_series_but_not_change_them(server: PrometheusServer) -> None:
     first = {"record": "again", "expr": 'x{of="a"}'}
     assert evaluated(server, first, {"record": "again", "expr": "x"}).failed == {}
-    assert "other values" in evaluated(server, first | {"expr": "x + 1"}).failed["again"]
+    assert (
+        "conflicts with another rule"
+        in evaluated(server, first | {"expr": "x + 1"}).failed["again"]
+    )
     assert {name: course(server, f'again{{of="{name}"}}') for name in SERIES} == SERIES

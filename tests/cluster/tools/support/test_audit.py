@@ -108,7 +108,7 @@ def test_only_sockets_for_reading_are_for_the_group(run, state, findings, monkey
 
 def test_secrets_of_ended_runs_are_found_and_the_next_launch_removes_them(run, findings):
     (found,) = findings()
-    assert "still has api/login.json, console-token" in found["text"]
+    assert "still contains api/login.json, console-token" in found["text"]
     claim = NameClaim("shop")
     claim.new_folder()
     claim.release()
@@ -129,14 +129,14 @@ def test_weak_passwords_and_roles_are_found(run, state, findings, fusion):
     add_user(run, "bob", "123456", "keeper")
     add_user(run, "carol\x1b", "a long and rare one")
     assert [(each["place"], each["text"]) for each in findings()] == [
-        ("user admin of shop", "has a common password"),
-        ("user alice of shop", "has its name as its password"),
-        ("user bob of shop", "has a common password"),
+        ("user admin in shop", "has a common password"),
+        ("user alice in shop", "uses the user name as the password"),
+        ("user bob in shop", "has a common password"),
         ("datacenter shop", "has 2 administrators: admin, bob"),
-        ("user carol\x1b of shop", "has no role, but can log in"),
+        ("user carol\x1b in shop", "has no role, but can log in"),
     ]
     result = fusion("audit")
-    assert "only the 4 likeliest" in " ".join(result.err.split())
+    assert "only the 4 most likely" in " ".join(result.err.split())
     assert not [text for text in ("Huawei", "123456", "\x1b") if text in result.out]
 
 
@@ -145,7 +145,7 @@ def test_weak_passwords_and_roles_are_found(run, state, findings, fusion):
     [
         (0.5, "127.0.0.1", "high", "expired on"),
         (20, "127.0.0.1", "medium", "expires on"),
-        (400, "elsewhere", "medium", "lacks the names by which clients reach it: 127.0.0.1"),
+        (400, "elsewhere", "medium", "is missing names that clients use to reach it: 127.0.0.1"),
     ],
 )
 @pytest.mark.usefixtures("state")

@@ -79,11 +79,9 @@ def test_the_summary_has_the_incident_in_order(run, collected):
     assert "cna-02" in section(folder, "Verdicts")
     assert "left cna-02" in section(folder, "Restarts")
     assert "cna-02" in section(folder, "Alarms")
-    assert "no answer for" in section(folder, "Gaps of clients")
-    assert "RebootVm" in section(folder, "Requests of operators, and failed tasks")
-    instants = [
-        float(line.split()[1]) for line in section(folder, "Course of events").split("\n")[1:-1]
-    ]
+    assert "no response for" in section(folder, "Client gaps")
+    assert "RebootVm" in section(folder, "Operator requests and failed tasks")
+    instants = [float(line.split()[1]) for line in section(folder, "Timeline").split("\n")[1:-1]]
     assert len(instants) > 3
     assert instants == sorted(instants)
 
@@ -97,10 +95,10 @@ def test_a_rotated_log_and_summed_requests_are_collected_as_far_as_they_are_kept
     folder = collected()
     events = [row["event"] for row in rows(folder, "logs/cna-01.jsonl")]
     assert events[-2:] == ["before the rotation", "after it"]
-    assert "no answer for 77.0 s" in section(folder, "Gaps of clients")
+    assert "no response for 77.0 s" in section(folder, "Client gaps")
     missing = text(folder, "missing.md")
     assert "the log was rotated" in missing
-    assert "the gateway keeps only their sums" in missing
+    assert "the gateway keeps only their totals" in missing
     assert "not on the list" not in missing
 
 
@@ -163,7 +161,7 @@ def test_planted_secrets_stay_out(run, collected, monkeypatch, ended):
     content = b"".join(archived(folder).values()).decode()
     for secret in (*known, "PLANTED", "tr0ub4dor", "T0QX41", console[:8]):
         assert secret not in content
-    assert "saw [removed] here" in section(folder, "Errors of processes")
+    assert "saw [removed] here" in section(folder, "Process errors")
     assert "https://hooks.example.org/" in text(folder, "datacenter.yaml")
     for name in ("table later", "hosts.pin", "later.sqlite", "keys.txt", "vault", "bmc_login"):
         assert name in text(folder, "missing.md")
@@ -184,7 +182,7 @@ def test_last_keeps_what_is_recent_or_still_lasts(run, collected):
 def test_absent_folders_have_a_line_in_missing(run, collected):
     folder = collected("--only", "logs")
     assert [path.name for path in folder.iterdir() if path.is_dir()] == ["logs"]
-    assert "state/ - left out by --only" in text(folder, "missing.md")
+    assert "state/ - excluded by --only" in text(folder, "missing.md")
     shutil.rmtree(run)
     run.mkdir()
     folder = collected()
@@ -255,8 +253,8 @@ def test_damaged_files_are_named_and_cost_only_their_own_content(run, collected,
     folder = collected()
     for name in (*names, "cna-03.jsonl"):
         assert name in text(folder, "missing.md")
-    assert "host_crash of cna-02, not healed" in section(folder, "Faults")
-    assert "cna-01: after" in section(folder, "Errors of processes")
+    assert "host_crash on cna-02, not healed" in section(folder, "Faults")
+    assert "cna-01: after" in section(folder, "Process errors")
     assert rows(folder, "state/san-1/locks.jsonl")
 
 
@@ -269,7 +267,7 @@ def test_a_run_of_the_first_release_is_collected(run, collected):
     change(run / "vrm.sqlite", EVENT, 9.0, "an old verdict B7Zk29sLqq")
     folder = collected("--run", str(run))
     assert "an old verdict [removed]" in section(folder, "Verdicts")
-    assert "no answer for" in section(folder, "Gaps of clients")
+    assert "no response for" in section(folder, "Client gaps")
     assert "datacenter.yaml - an earlier version" in text(folder, "missing.md")
 
 
@@ -284,9 +282,9 @@ def test_silent_parties_and_other_machines_are_named(run, collected, monkeypatch
         urls = dict.fromkeys(addresses, "")
         replace(state, routes={dead: "other-machine:1"}, metrics_urls=urls).save()
         folder = collected()
-    assert "vrm - does not answer within" in text(folder, "missing.md")
+    assert "vrm - did not respond within" in text(folder, "missing.md")
     assert "machine other-machine - it has the logs" in text(folder, "missing.md")
-    assert "cna-01: does not answer: no connection; it is on machine" in section(folder, "Now")
+    assert "cna-01: is not responding: no connection; it is on machine" in section(folder, "Now")
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs a second address of loopback")
@@ -306,7 +304,7 @@ def test_an_array_on_another_machine_is_asked_with_tls(run, collected, tmp_path)
         folder = collected()
     finally:
         server.stop(None).wait()
-    assert "datastore gold of san-1: 100 %" in section(folder, "Now")
+    assert "datastore gold on san-1: 100 %" in section(folder, "Now")
 
 
 def test_hosts_without_power_are_named_also_in_a_process_that_answers(run, collected):
@@ -328,8 +326,8 @@ def test_hosts_without_power_are_named_also_in_a_process_that_answers(run, colle
         now = section(collected(), "Now").strip()
     finally:
         server.stop(None).wait()
-    assert (
-        now == "cna-02: has no power; its process chassis answers; power control reports it as off"
+    assert now == (
+        "cna-02: is powered off; its process chassis is responding; power control reports it as off"
     )
 
 
@@ -359,7 +357,7 @@ def test_a_flood_hides_no_other_line_and_texts_stay_text(run, collected):
         log(run, "cna-01", number / 10, f"write {number} failed", level="error")
         log(run, "cna-02", number / 10, "again", level="error")
     log(run, "cna-01", 30.0, "the cause\n# <b>\x1b[2J", level="error")
-    found = section(collected(), "Errors of processes")
+    found = section(collected(), "Process errors")
     assert "the cause\\n# <b>\\x1b[2J" in found
     assert "cna-02: again (600 times until 59.9 s)" in found
     assert len(found.splitlines()) <= summary.MOST_LINES
@@ -377,11 +375,11 @@ def test_runs_are_chosen_by_name(run, collected):
         (("--last", "soon"), "--last"),
         (("--last", "0s"), "--last"),
         (("--only", "log"), "did you mean logs"),
-        (("--run", "run-1"), "there is no run 'run-1'"),
+        (("--run", "run-1"), "run 'run-1' not found"),
         (("--run", "previous"), "no run before"),
-        (("--run", "./home"), "not the folder of a live run"),
+        (("--run", "./home"), "not a live run's folder"),
         (("-d", "shoq"), "did you mean shop"),
-        (("--out", "home"), "exists already"),
+        (("--out", "home"), "already exists"),
     ],
 )
 def test_bad_input_changes_nothing(run, fusion, options, sentence):
