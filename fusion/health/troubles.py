@@ -14,6 +14,11 @@ class HostTrouble(StrEnum):
     SILENT = "silent"
     CUT_OFF = "cut off"  # from the VRM; storage still gets its heartbeats
 
+    @property
+    def label(self) -> str:
+        """Its words in a sentence."""
+        return "not responding" if self is HostTrouble.SILENT else self.value
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ProgramTroubles:

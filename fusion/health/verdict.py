@@ -140,7 +140,7 @@ def assess(seen: Observations, *, count_alarms: bool = True) -> Health:
     starting = seen.vms.starting
     unknown = [name for name, state in seen.services.items() if state == "unknown"]
     if unknown and (seen.has_unmeasured or not starting):  # a service counts once it has answered
-        found.append(Problem(Level.UNKNOWN, f"{_are(unknown, 'service')} not measured"))
+        found.append(Problem(Level.UNKNOWN, f"{_are(unknown, 'service')} not being measured"))
     recent = totals_by_service(seen.recent_outages)
     if not found:
         return Health(Level.OK, _summary_without_problems(seen), recent_outages=recent)
@@ -165,26 +165,31 @@ def _of_users(seen: Observations) -> Iterator[Problem]:
             yield Problem(level, f"{_are(names, 'service')} {state}", topic)
     down = seen.down(AccountKind.VM)
     if unanswered := [vm for vm in seen.unanswered if vm not in down]:
-        yield Problem(Level.OUTAGE, f"Clients of {_named(unanswered, 'VM')} get no answer")
+        yield Problem(Level.OUTAGE, f"{_are(unanswered, 'VM')} not responding to clients")
     if vms := seen.never_answered:
-        yield Problem(Level.UNKNOWN, f"Clients of {_named(vms, 'VM')} have never had an answer")
+        yield Problem(
+            Level.UNKNOWN,
+            f"{_named(vms, 'VM')} {'has' if len(vms) == 1 else 'have'} never responded to clients",
+        )
     if probes := seen.programs.failing_probes:
-        one = f"Probe {probes[0]} fails"
-        yield Problem(Level.OUTAGE, one if len(probes) == 1 else f"{len(probes):,} probes fail")
+        one = f"Probe {probes[0]} is failing"
+        yield Problem(
+            Level.OUTAGE, one if len(probes) == 1 else f"{len(probes):,} probes are failing"
+        )
 
 
 def _of_programs(seen: ProgramTroubles) -> Iterator[Problem]:
     if not seen.supervisor_answers:
-        yield Problem(Level.UNKNOWN, "The program supervisor does not answer")
+        yield Problem(Level.UNKNOWN, "The program supervisor is not responding")
     if seen.ended:
-        yield Problem(Level.DEGRADED, f"{_programs(seen.ended, 'has', 'have')} ended")
+        yield Problem(Level.DEGRADED, f"{_programs(seen.ended, 'has', 'have')} exited")
 
 
 def _of_platform(seen: Observations) -> Iterator[Problem]:
     if not seen.gateway_answers:
-        yield Problem(Level.UNKNOWN, "The gateway of the clients does not answer")
+        yield Problem(Level.UNKNOWN, "The client gateway is not responding")
     if seen.lost_site:  # its VMs and hosts are all off, which needs no sentences of their own
-        yield Problem(Level.OUTAGE, f"Site {seen.lost_site} has no power")
+        yield Problem(Level.OUTAGE, f"Site {seen.lost_site} has lost power")
         return
     yield from _of_datastores(seen.datastores, Level.OUTAGE)
     for outage in open_outages(it for it in seen.accounts if it.kind is AccountKind.VM):
@@ -194,18 +199,18 @@ def _of_platform(seen: Observations) -> Iterator[Problem]:
     vms = seen.vms
     for count, state in (
         (vms.frozen, "frozen"),
-        (vms.silent, "silent"),
+        (vms.silent, "not responding"),
         (vms.restarting, "restarting"),
-        (vms.abandoned, "off after a failure"),
+        (vms.abandoned, "powered off after a failure"),
     ):
         if count:
             yield Problem(Level.OUTAGE, f"{_vms_are(count)} {state}")
     if not seen.vrm_answers:
-        yield Problem(Level.UNKNOWN, "The VRM does not answer")
+        yield Problem(Level.UNKNOWN, "The VRM is not responding")
     yield from _of_causes(seen)
     for trouble in HostTrouble:
         if hosts := [name for name, its in seen.hosts_down.items() if its is trouble]:
-            yield Problem(Level.DEGRADED, f"{_are(hosts, 'host')} {trouble}")
+            yield Problem(Level.DEGRADED, f"{_are(hosts, 'host')} {trouble.label}")
     if seen.hosts_without_storage:
         yield Problem(Level.DEGRADED, f"{_are(seen.hosts_without_storage, 'host')} without storage")
     if seen.hosts_out_of_sync:
@@ -219,7 +224,7 @@ def _of_datastores(conditions: Mapping[str, str], *levels: Level) -> Iterator[Pr
         ("lost", Level.OUTAGE, "has lost volumes", "have lost volumes"),
         ("blocked", Level.OUTAGE, "is blocked", "are blocked"),
         ("stalled", Level.OUTAGE, "is stalled", "are stalled"),
-        ("unknown", Level.UNKNOWN, "does not answer the VRM", "do not answer the VRM"),
+        ("unknown", Level.UNKNOWN, "is not responding to the VRM", "are not responding to the VRM"),
         ("degraded", Level.DEGRADED, "is degraded", "are degraded"),
     ):
         names = [name for name, its in conditions.items() if its == condition]
@@ -279,7 +284,7 @@ def _of_alarms(seen: Observations, count_alarms: bool) -> Iterator[Problem]:
         text = f"{count}: {meaning}"
     else:
         is_most_urgent = urgency(worst) == min(map(urgency, alarms))
-        text = f"{count}; {'the most urgent' if is_most_urgent else 'one of them'}: {meaning}"
+        text = f"{count}; {'most urgent' if is_most_urgent else 'one of them'}: {meaning}"
     yield Problem(Level.DEGRADED, text, topic)
 
 
@@ -293,8 +298,8 @@ def _are(names: Sequence[str], noun: str) -> str:
 
 def _programs(vms: Sequence[str], one: str, several: str) -> str:
     if len(vms) == 1:
-        return f"The program of {vms[0]} {one}"
-    return f"The programs of {_named(vms, 'VM')} {several}"
+        return f"The program on {vms[0]} {one}"
+    return f"The programs on {_named(vms, 'VM')} {several}"
 
 
 def _vms_are(count: int) -> str:

@@ -45,5 +45,5 @@ def explain_missing_rule(without_copy: Mapping[str, Sequence[str]]) -> str:
     return (
         f"HA may try to restart {vms} on a node without a copy "
         f"({format_names(hosts, _MOST_NAMED)}); add replication jobs for these nodes, or a strict "
-        "node affinity rule. If you have that rule, write it as a vms-to-hosts rule"
+        "node affinity rule. If you already have one, add it as a vms-to-hosts rule"
     )

@@ -30,14 +30,14 @@ class TypicalMemory(NamedTuple):
 def typical_memory(pool: PoolSpec, *, is_local: bool) -> TypicalMemory | None:
     """Return what ``pool`` takes on each of its hosts; None for plain local disks."""
     if is_local:
-        zfs = TypicalMemory("the ZFS cache typically takes up to 16 GiB of memory", 16 * GIB)
+        zfs = TypicalMemory("the ZFS cache typically uses up to 16 GiB of memory", 16 * GIB)
         return zfs if pool.replication_s else None
     if pool.kind is PoolKind.CEPH:
         osds = max(round(pool.disk_bytes / _OSD_DISK_BYTES), _LEAST_OSDS)
-        clause = "Ceph typically takes 4 to 8 GiB of memory per OSD"
+        clause = "Ceph typically uses 4 to 8 GiB of memory per OSD"
         return TypicalMemory(clause, osds * _OSD_MEMORY_BYTES)
     product = "vSAN" if pool.kind is PoolKind.VSAN else "a pool"
-    return TypicalMemory(f"{product} typically takes 15 to 50 GiB of memory per host", 50 * GIB)
+    return TypicalMemory(f"{product} typically uses 15 to 50 GiB of memory per host", 50 * GIB)
 
 
 def states_memory(dom0_bytes: int) -> bool:

@@ -41,8 +41,8 @@ class MeasuredRoom:
         if not left or needed_bytes <= left_bytes:
             return ""
         return (
-            f"going by the hosts' measured use, it needs {format_size(needed_bytes)} of memory, "
-            f"and {format_size(left_bytes)} would be left"
+            f"based on measured host usage, it needs {format_size(needed_bytes)} of memory, but "
+            f"only {format_size(left_bytes)} would remain"
         )
 
     def shortages_after_a_failure(self, clusters: Iterable[str]) -> Mapping[str, str]:

@@ -40,7 +40,7 @@ class UplinkFaultHandler(RecordedFaultHandler):
         """
         living_processes = self._lookup.processes(self.parties(fault))
         if not living_processes:
-            raise Refused(f"{', '.join(fault.targets)}: no host there has a living process")
+            raise Refused(f"{', '.join(fault.targets)}: no host there has a running process")
         return ()
 
     async def health(self, written: WrittenFault) -> Health:
@@ -53,7 +53,7 @@ class UplinkFaultHandler(RecordedFaultHandler):
         struck_targets = [
             target for target in fault.targets if applied_by & self._process_names(fault, target)
         ]
-        return health_of(fault, struck_targets, why="is at no host that is on")
+        return health_of(fault, struck_targets, why="isn't on any powered-on host")
 
     def _process_names(self, fault: Fault, target: str) -> frozenset[str]:
         """Return all names under which the processes of the hosts of ``target`` may leave a mark.

@@ -41,8 +41,8 @@ class NodeLosses:
         run = self._lookup.run
         if not run.ray_address:
             raise Refused(
-                f"datacenter {run.datacenter} runs on one Ray node of its own, with its VRM; "
-                "launch it on a cluster of several with 'fusion up --ray-address ADDRESS'"
+                f"datacenter {run.datacenter} is running on a single Ray node, together with its "
+                "VRM; launch it on a multi-node cluster with 'fusion up --ray-address ADDRESS'"
             )
         found: dict[RecordedProcess, None] = {}
         for host in fault.targets:
@@ -76,8 +76,8 @@ class NodeLosses:
     async def health(self, written: WrittenFault) -> Health:
         names = ", ".join(self._hosts(written))
         if any(map(self._lookup.alive, written.victims)):
-            return Health(False, f"the node of {names} lives")
-        return Health(True, f"the node of {names} is lost")
+            return Health(False, f"the Ray node running {names} is still alive")
+        return Health(True, f"the Ray node running {names} is lost")
 
     async def _keep_journals(self, fault: Fault) -> None:
         """Fetch the guest record from the machines of the targets, whose relays end with them."""
@@ -102,11 +102,11 @@ class NodeLosses:
         process = self._lookup.process(host)
         raylet = process and self._lookup.raylet(process)
         if raylet is None:
-            raise Refused(f"{host} has no living process, and so no Ray node that could be lost")
+            raise Refused(f"{host} has no running process, so there is no Ray node to lose")
         for title, needed in self._needed().items():
             if self._lookup.raylet(needed) == raylet:
                 raise Refused(
-                    f"{host} is on the Ray node of {title}, which must keep running; choose "
+                    f"{host} shares its Ray node with {title}, which must keep running; choose "
                     "another target"
                 )
         return raylet
@@ -120,7 +120,9 @@ class NodeLosses:
         else:
             title, process = "the VRM", self._lookup.process(VRM)
         if process is None:
-            raise Refused(f"{title} is down, and its Ray node cannot be lost; wait until it is up")
+            raise Refused(
+                f"{title} is down, and its Ray node must not be lost; wait until it is back up"
+            )
         return {title: process} | ({"this machine's relay": run.launcher} if run.supervisor else {})
 
     def _hosts(self, written: WrittenFault) -> list[str]:

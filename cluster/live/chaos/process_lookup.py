@@ -101,7 +101,7 @@ class ProcessLookup:
         while not reached():
             if self.clock.now() > deadline_s:
                 why = silence_of(self.silent_machines())
-                raise FusionError(f"after {within_s:.0f} s {pending}{why and f', and {why}'}")
+                raise FusionError(f"after {within_s:.0f} s, {pending}{why and f', and {why}'}")
             await self.clock.sleep(_POLL_S)
 
     def _facts(self, process: RecordedProcess) -> ProcessFacts:
@@ -116,8 +116,8 @@ class ProcessLookup:
 def silence_of(machines: list[str]) -> str:
     """Return a clause on silent ``machines``; nothing if there are none."""
     if len(machines) > 1:
-        return f"machines {', '.join(machines)} do not answer"
-    return f"machine {machines[0]} does not answer" if machines else ""
+        return f"machines {', '.join(machines)} are not responding"
+    return f"machine {machines[0]} is not responding" if machines else ""
 
 
 def _sharing(run: RunState, name: str) -> frozenset[str]:

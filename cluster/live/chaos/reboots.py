@@ -29,7 +29,7 @@ class Reboots:
         off = await self._power.without_power()
         for host in written.fault.targets:
             if host in off:
-                raise Refused(f"{host} has no power, and cannot be rebooted; power it on")
+                raise Refused(f"{host} is powered off and cannot be rebooted; power it on")
         await asyncio.gather(*(self._reboot(written, host) for host in written.fault.targets))
 
     async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
@@ -39,7 +39,7 @@ class Reboots:
         rebooted = sorted(self._book.applied_by(written.name))
         missed = tuple(host for host in written.fault.targets if host not in rebooted)
         if not rebooted:
-            return Health(False, "no host has come on again", missed)
+            return Health(False, "no host has come back up", missed)
         return Health(True, f"{', '.join(rebooted)} rebooted", missed)
 
     async def _reboot(self, written: WrittenFault, host: str) -> None:

@@ -71,7 +71,7 @@ class SharedBook(Book):
             with suppress(FusionError):
                 await self._send([name_of_mark(await writing, Mark.HEALED)])
             if isinstance(error, NotFound):
-                raise FusionError("the relay of this machine has not stored the fault") from error
+                raise FusionError("this machine's relay hasn't stored the fault") from error
             raise
 
     async def _write(self, unnamed: WrittenFault) -> str:
@@ -85,7 +85,7 @@ class SharedBook(Book):
         except (TimeoutError, grpc.aio.AioRpcError) as failure:
             if isinstance(failure, TimeoutError) or failure.code() in NO_ANSWER:
                 raise FusionError(
-                    f"{self._silence()}, and may have recorded the fault; see 'fusion chaos "
+                    f"{self._silence()}, but may have recorded the fault; check 'fusion chaos "
                     "status' when it is back"
                 ) from failure
             raise error_of(failure, "the datacenter") from failure
@@ -159,15 +159,15 @@ class SharedBook(Book):
         return [machine for machine in (*machines.answering, *machines.silent) if machine != own]
 
     def _silence(self) -> str:
-        return f"the supervisor on machine {self._machines().supervisor} does not answer"
+        return f"the supervisor on machine {self._machines().supervisor} is not responding"
 
     def _refusal(self) -> Refused:
-        return Refused(f"{self._silence()}, and no fault can begin without it; try again")
+        return Refused(f"{self._silence()}, and faults can't be injected without it; try again")
 
     def _not_reached(self, machines: Collection[str]) -> NotReached:
         return NotReached(
             f"the fault is healed on this machine, but {', '.join(sorted(machines))} could not be "
-            "reached; it is healed there when the connection is back"
+            "reached; it will be healed there when the connection is restored"
         )
 
 
@@ -182,7 +182,7 @@ async def refresh_machines(run: RunState) -> str:
     try:
         await SharedBook(run, network, Patience(clock_of(run))).refresh()
     except Refused:
-        return "the supervisor did not answer at the end"
+        return "the supervisor wasn't responding at the end"
     finally:
         await network.close()
-    return "" if has_room(Path(run.folder)) else f"the disk of machine {own_machine(run)} was full"
+    return "" if has_room(Path(run.folder)) else f"the disk on machine {own_machine(run)} was full"

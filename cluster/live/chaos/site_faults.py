@@ -86,12 +86,12 @@ class SiteFaults:
     async def health(self, written: WrittenFault) -> Health:
         sites = written.fault.targets
         if written.fault.kind.spec.mode is FailureMode.DISCONNECTION:
-            return Health(True, "the line between both sites is cut")
+            return Health(True, "the site link is cut")
         spared = tuple([site for site in sites if not await self._is_lost(written, site)])
         lost = ", ".join(site for site in sites if site not in spared)
         if not lost:
-            return Health(False, f"parts of {', '.join(spared)} still serve", spared)
-        return Health(True, f"{lost} without power", spared)
+            return Health(False, f"parts of {', '.join(spared)} are still up", spared)
+        return Health(True, f"{lost} lost power", spared)
 
     async def _is_lost(self, written: WrittenFault, site: str) -> bool:
         try:

@@ -75,7 +75,7 @@ def describe(event: JournalEntry) -> str:
     """Return an event as a user understands it."""
     facts = event.facts
     if event.party == WORLD:
-        return f"fault {facts['kind']} of {facts['target']} {event.what.removeprefix('fault ')}"
+        return f"fault {facts['kind']} on {facts['target']} {event.what.removeprefix('fault ')}"
     if _is_vm_state(event):
         return f"VM {facts['name']} on {facts['host']} is {facts['state']}"
     return event.what

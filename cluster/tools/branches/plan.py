@@ -98,14 +98,12 @@ def planned(
     found = [fault for text in without for fault in faults_in(text, scene)]
     if until_s is None:
         if not found:
-            raise InvalidInput(
-                "--until: name the time at which the branch begins, for example --until 55s"
-            )
+            raise InvalidInput("--until: specify when the branch starts, for example --until 55s")
         first_s = min(fault.at_s for fault in found)
         scene = replace(scene, at_s=_check_before(first_s, request))
     elif until_s >= end_s:
         raise InvalidInput(
-            f"--until: the recorded run ends at {format_duration(end_s)}; name an earlier time"
+            f"--until: the recorded run ends at {format_duration(end_s)}; choose an earlier time"
         )
     left_out = [
         fault for text in without for fault in still_to_come(faults_in(text, scene), scene.at_s)

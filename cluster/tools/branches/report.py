@@ -54,11 +54,13 @@ def page(
             ),
             element("h1", heading),
         ),
-        element("p", element("a", "See the runs second by second", href=shown)) if shown else None,
+        element("p", element("a", "Replay the runs second by second", href=shown))
+        if shown
+        else None,
         section("Side by side", _figures(comparisons)),
         timers_note(comparisons[0].branch.outcome.timers),
         [section(title(each.branch), _branch(each)) for each in comparisons],
-        section("To repeat it", provenance(command, versions)),
+        section("How to reproduce", provenance(command, versions)),
         more_style="ol + details, header + p { margin-top: 1rem; }",
     )
 
@@ -130,7 +132,7 @@ def _branch(comparison: BranchComparison) -> list[Child]:
             least=1,
         ),
         folded_table(
-            "VMs that end differently",
+            "VMs that end up differently",
             format_count(len(comparison.vms), "VM"),
             ("VM", "Original", "Branch"),
             _vms(comparison),

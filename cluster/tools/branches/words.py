@@ -36,10 +36,10 @@ def _problems(outcome: RunOutcome) -> Iterator[str]:
         if request.problem:
             yield f"{request} {request.problem}"
         elif request.warning:
-            yield f"{request} was done {request.remarks}"
+            yield f"{request} completed {request.remarks}"
     for finding in outcome.violations:
         at = format_seconds(finding.at_s)
-        yield f"ended at {at}: invariant '{finding.invariant}' is violated, {finding.text}"
+        yield f"ended at {at}: invariant '{finding.invariant}' was violated: {finding.text}"
     if outcome.failure is not None:
         yield f"failed at {format_seconds(outcome.failure.at_s)}: {outcome.failure.text}"
     if outcome.interrupted:
@@ -59,8 +59,8 @@ def sentence(event: Difference) -> str:
 def without_events(comparison: BranchComparison) -> str:
     """Return what there is to say of a branch with the same events."""
     if not comparison.complete:
-        return "no event differs until the end of the shorter run"
-    return "no event differs" if comparison.differs else "nothing differs from the original"
+        return "no events differ before the shorter run ends"
+    return "no events differ" if comparison.differs else "nothing differs from the original"
 
 
 def highlights(events: Sequence[Difference], most: int) -> tuple[list[str], int]:
@@ -85,8 +85,8 @@ def highlights(events: Sequence[Difference], most: int) -> tuple[list[str], int]
 def ends(vms: Sequence[DifferingVm]) -> list[tuple[str, Sequence[DifferingVm]]]:
     """Return the VMs in another state, and those on another host, each with words for that."""
     groups = (
-        ("in another state at the end", [vm for vm in vms if not vm.only_host]),
-        ("on another host at the end", [vm for vm in vms if vm.only_host]),
+        ("in a different state at the end", [vm for vm in vms if not vm.only_host]),
+        ("on a different host at the end", [vm for vm in vms if vm.only_host]),
     )
     return [(words, group) for words, group in groups if group]
 

@@ -66,13 +66,13 @@ def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[s
     faults = draw_faults(parties, wish.seed, wish.every_s, wish.for_s, rest_s=rest_s)
     judged = {vm.spec.name for vm in datacenter.vms} - unwatched_vms(datacenter)
     come_back = judged <= vms_with_ha(datacenter)
-    all_run = {"name": "all VMs run", "that": "vms_running_share >= 100%"}
+    all_run = {"name": "all VMs are running", "that": "vms_running_share >= 100%"}
     expectations = ["violations == 0"]
     if datacenter.clients:
         expectations.append("lost_durable_entries == 0")
     return {
         "experiment": f"random-{wish.seed}",
-        "question": f"Do my services survive the faults of seed {wish.seed}?",
+        "question": f"Do my services survive the faults from seed {wish.seed}?",
         "datacenter" if wish.is_file else "scenario": wish.source,
         "seed": wish.seed,
         "settle": "10s",

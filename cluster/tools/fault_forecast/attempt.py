@@ -176,7 +176,7 @@ class Attempt:
             phase,
             tuple(vms),
             tuple(service_effects(run, datacenter, instants, lost)),
-            "" if struck.observed else f"the fault has no effect now: {struck.unseen}",
+            "" if struck.observed else f"the fault would have no effect right now: {struck.unseen}",
             causes=tuple(side_effects(run, datacenter, fault, instants)),
             accounts=tuple(accounts_of(run, instants)),
             from_copies=tuple(dict.fromkeys(each.vm for each in run.from_local_copies)),
@@ -209,7 +209,7 @@ def _why_failed(run: Run, course: FaultCourse) -> str:
     # An order that the new fault interrupts has been repeated as it should.
     earlier = (each for each in run.orders if (each.ended_s or 0.0) <= course.began_s)
     if refused := next((each for each in earlier if each.refused), None):
-        return f"'{refused.action} {refused.vm or refused.host}' fails: {refused.refused}"
+        return f"'{refused.action} {refused.vm or refused.host}' failed: {refused.refused}"
     has_begun = any(each.name == NAME for each in run.faults)
     return "" if has_begun else f"with the active faults, {course.unfinished}"
 

@@ -119,7 +119,7 @@ class FaultCourse:
             return False
         self._rest_s = rest_s
         self._sample_s = sample_s
-        self.skips.why_extrapolated = f"a fault {spans[0].fault.kind} acts by chance"
+        self.skips.why_extrapolated = f"the effect of a {spans[0].fault.kind} fault is random"
         return True
 
 

@@ -72,5 +72,5 @@ def _returns_s(waits: Iterable[Wait]) -> dict[str, float]:
 
 def _state(returns_s: float) -> str:
     if returns_s == math.inf:
-        return "down with no return time"
+        return "down indefinitely"
     return f"back in about {format_span(returns_s)}" if returns_s else "running"

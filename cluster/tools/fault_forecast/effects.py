@@ -227,7 +227,7 @@ def _blocks_after_healing(run: Run, course: FaultInstants) -> Iterator[str]:
     ends_s = {wait.vm: course.last_of(wait.to_s) for wait in blocks}
     if vms := sorted(vm for vm, at_s in ends_s.items() if at_s < math.inf):
         last = format_duration(round(max(ends_s[vm] for vm in vms) - course.began_s))
-        yield f"blocked until a rebuild, up to {last} after the fault began: {some_of(vms)}"
+        yield f"blocked until a rebuild, up to {last} after the fault starts: {some_of(vms)}"
     if vms := sorted(ends_s.keys() - vms):
         yield f"still blocked after the fault: {some_of(vms)}"
 

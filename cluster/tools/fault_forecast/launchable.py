@@ -60,7 +60,7 @@ def _after_restarts(
             name = turn.waiting.request.vm
             lost[name] = replace(lost[name], initial_host=turn.host or "", start=bool(turn.host))
             if turn.host is None:
-                notes.append(f"{name} does not run in the simulation: {turn.why}")
+                notes.append(f"{name} isn't running in the simulation: {turn.why}")
     vms = tuple(lost.get(vm.spec.name, vm) for vm in datacenter.vms)
     return replace(datacenter, vms=vms), notes
 
@@ -69,8 +69,8 @@ def _notes(datacenter: Datacenter, launch: Launch) -> Iterator[str]:
     for planned in datacenter.vms:
         vm = planned.spec.name
         if vm in launch.why_none:
-            yield f"{vm} does not run in the simulation: {launch.why_none[vm]}"
+            yield f"{vm} isn't running in the simulation: {launch.why_none[vm]}"
         elif vm in launch.row_of and planned.initial_host:
             host = launch.hosts.names[launch.row_of[vm]]
             if host != planned.initial_host:
-                yield f"{vm} begins on {host}, not on {planned.initial_host}"
+                yield f"{vm} starts on {host} instead of {planned.initial_host}"

@@ -76,8 +76,8 @@ def unseen_losses(datacenter: Datacenter, faults: Iterable[Fault]) -> Iterator[s
         {name for each in destroying for name in taken_from_pools(each, datacenter)}
     ):
         yield (
-            f"detached volumes and shared volumes of guest clusters on {some_of(names)} are left "
-            "out, so their loss would not be shown; see 'fusion volume list'"
+            f"detached volumes and guest clusters' shared volumes on {some_of(names)} aren't "
+            "simulated, so their loss wouldn't show; see 'fusion volume list'"
         )
 
 
@@ -90,7 +90,8 @@ def settled_pools(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
     for name, pool in pools.items():
         if destroyed := pool.destroyed:
             notes.append(
-                f"{name} has empty disks in place of the destroyed ones of {some_of(destroyed)}"
+                f"in {name}, the destroyed disks on {some_of(destroyed)} are replaced with empty "
+                "ones"
             )
             pool.replace_disks(destroyed)
     states = {name: _without_stalls(pool.state()) for name, pool in pools.items()}
@@ -108,7 +109,9 @@ def settled_pools(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
         if outage and (vm.spec.name in starting or outage.condition is Condition.LOST):
             why = f"{outage.condition} volumes on datastore {outage.datastore}"
             stopped.setdefault(why, []).append(vm.spec.name)
-    notes += [f"treated as stopped, with {why}: {some_of(vms)}" for why, vms in stopped.items()]
+    notes += [
+        f"treated as stopped because of {why}: {some_of(vms)}" for why, vms in stopped.items()
+    ]
     return without_starts(datacenter, (vm for vms in stopped.values() for vm in vms)), notes
 
 

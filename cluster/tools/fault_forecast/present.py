@@ -115,7 +115,7 @@ class Present:
     @property
     def forecast_notes(self) -> tuple[str, ...]:
         """Sentences on how a simulation from ``before`` treats the present state."""
-        waits = "booting, and treated as off until the boot has ended"
+        waits = "booting, and treated as off until booted"
         return (*self.left_out, *_sentence(self.booting, waits))
 
 
@@ -488,7 +488,7 @@ def _is_silent(host: vrm_pb2.Host) -> bool:
 
 def _presumed(death: ActiveFault) -> str:
     [host] = death.fault.targets
-    return f"{host} has sent no heartbeat for {death.age_s:.0f} s, and is treated as failed"
+    return f"{host} hasn't sent a heartbeat for {death.age_s:.0f} s, and is treated as dead"
 
 
 def _left_out(
@@ -505,24 +505,24 @@ def _left_out(
     for names, state in (
         (
             sorted(missed),
-            "silent for its storage but not yet for the VRM, and treated as up",
+            "missing storage heartbeats but not yet VRM heartbeats, and treated as up",
         ),
-        (reading.elsewhere, "at the other site, and left out"),
+        (reading.elsewhere, "at the other site, and not simulated"),
         (_in_state(vms, VmState.HIBERNATED), "hibernated, and treated as stopped"),
         (_in_state(vms, VmState.CREATING), "being created, and treated as stopped"),
         (_in_state(vms, VmState.MIGRATING), "migrating, and treated as still on the source host"),
         (
             [vm.spec.name for vm in vms if is_frozen(vm) and not faults],
-            "frozen by its host, and treated as running",
+            "frozen by the host, and treated as running",
         ),
         (
             [vm.spec.name for vm in vms if vm.HasField("at_restart")],
-            "to change at its next restart, which is not simulated",
+            "due to change at the next restart, which is not simulated",
         ),
         (
             reading.rolled,
-            "in a rolling maintenance, which is not continued: no host enters or leaves "
-            "maintenance mode",
+            "in rolling maintenance, which the simulation doesn't continue: no host enters or "
+            "leaves maintenance mode",
         ),
     ):
         yield from _sentence(names, state)

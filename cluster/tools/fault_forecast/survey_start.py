@@ -32,18 +32,18 @@ def survey_start(now: Present) -> tuple[Datacenter, tuple[str, ...]]:
     resting = [vm.spec.name for vm in datacenter.vms if not vm.lasting]
     members = {vm for service in datacenter.services for vm in service.vms}
     if absent := [vm for vm in resting if vm in members]:
-        notes.append(f"services are surveyed without {format_names(absent, NAMED)}: not running")
+        notes.append(f"services are surveyed without {format_names(absent, NAMED)} (not running)")
     running = dict.fromkeys(vm.spec.name for vm in datacenter.vms if vm.lasting)
     services = with_members(datacenter.services, running)
     while down := [service for service in services if _lacks_members(service, services)]:
         names = format_names([service.name for service in down], NAMED)
-        notes.append(f"not surveyed, because nothing that they need runs: {names}")
+        notes.append(f"not surveyed because nothing they need is running: {names}")
         services = tuple(service for service in services if service not in down)
     for each in now.faults:
         if not stops_hosts(each.fault):
             targets = format_names(each.fault.targets, NAMED)
             notes.append(
-                f"{each.fault.kind} of {targets} is still active, but is treated as healed"
+                f"{each.fault.kind} on {targets} is still active, but is treated as healed"
             )
     clients = tuple(client for client in datacenter.clients if set(client.vms) & set(running))
     start = replace(datacenter, services=services, clients=clients)

@@ -26,7 +26,7 @@ class CodeVersion:
     def difference(self, other: CodeVersion) -> str:
         """Return why ``other`` may compute something else, or "" if it does not."""
         found = [
-            f"{name} {other.versions.get(name)} in place of {version}"
+            f"{name} {other.versions.get(name)} instead of {version}"
             for name, version in self.versions.items()
             if other.versions.get(name) != version
         ]
@@ -34,7 +34,7 @@ class CodeVersion:
             found = ["some of its files differ"]
         if found:
             return f"it has a different version of the emulator: {', '.join(found)}"
-        return "its processor rounds differently" if other.rounding != self.rounding else ""
+        return "its CPU rounds numbers differently" if other.rounding != self.rounding else ""
 
 
 def code_version() -> CodeVersion:

@@ -20,7 +20,7 @@ from fusion.errors import FusionError
 
 #: Time limits for the start of an actor, and for the end of all of them.
 _START_S, _LEAVE_S = 60.0, 5.0
-_SILENT = "it does not answer any more"
+_SILENT = "it stopped responding"
 
 #: Error in Ray's messages about actors whose modules or classes are missing.
 _NOT_IMPORTED = re.compile(r"(?:ImportError|ModuleNotFoundError|AttributeError): (.+)")
@@ -84,7 +84,9 @@ class Driver:
                 name = f"runs-{node.id}"
                 actor = await self._ray.create(name, NodeActor, (name, join.version), node)
         except TimeoutError:
-            self._pipe.send(Gone(node.id, f"Ray starts no process there within {_START_S:.0f} s"))
+            self._pipe.send(
+                Gone(node.id, f"Ray didn't start a process there within {_START_S:.0f} s")
+            )
             return
         except FusionError as problem:
             self._pipe.send(Gone(node.id, _reason(problem)))
@@ -116,7 +118,7 @@ def _reason(problem: FusionError) -> str:
         return str(problem)
     missing = _NOT_IMPORTED.search(str(problem.__cause__))
     if missing:
-        return f"it has no emulator, or an older one ({missing[1]})"
+        return f"the emulator is missing or outdated there ({missing[1]})"
     summary = error_summary(problem.__cause__)
     return _SILENT if "died unexpectedly" in summary else summary  # the node was lost meanwhile
 

@@ -73,4 +73,4 @@ class NodeActor:
                     self._arrived.put(pipe.recv_bytes())
             code = process.wait()
             if process is self._process:
-                self._arrived.put(f"the process that runs seeds ended with code {code}")
+                self._arrived.put(f"the process that runs seeds exited with code {code}")

@@ -60,10 +60,10 @@ def ray_nodes(
         try:
             joined = pipe.recv()
         except (EOFError, ConnectionError):
-            joined = Joined((), "the connection to it broke")
+            joined = Joined((), "the connection was lost")
         assert joined is not None
         if joined.problem:
-            raise Refused(f"no runs on the Ray cluster at {where.address}: {joined.problem}")
+            raise Refused(f"cannot run on the Ray cluster at {where.address}: {joined.problem}")
         yield RayNodes(pipe, joined.nodes, jobs, warn)
     finally:
         if joined is None:  # interrupted, before there was anything to end in good order
@@ -136,7 +136,7 @@ class RayNodes:
                 else:
                     self._nodes[message.node].ready = True
         if assigned.left and not interrupted():
-            self._warn("no node of the Ray cluster is left; the remaining runs take place here")
+            self._warn("no Ray nodes are left; the remaining runs continue on this machine")
             here = replace(campaign, seeds=assigned.left, nodes=None)
             yield from here.outcomes(interrupted)
 
@@ -172,13 +172,13 @@ class RayNodes:
                 within_s = 0.0
         except (EOFError, ConnectionError):
             for node in list(self._nodes):
-                yield Gone(node, "the connection to the cluster broke")
+                yield Gone(node, "the connection to the cluster was lost")
 
     def _leave_out(self, message: Gone, assigned: Assignments) -> None:
         node = self._nodes.pop(message.node, None)
         if node is not None:
             assigned.drop(message.node)
-            self._warn(f"runs go on without node {node.info.name}: {message.reason}")
+            self._warn(f"continuing without node {node.info.name}: {message.reason}")
 
     def _ended(
         self, message: FromNode, campaign: Campaign[Any, Outcome], assigned: Assignments

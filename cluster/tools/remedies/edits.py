@@ -223,7 +223,9 @@ def with_soft_rules(
                 rule["strength"] = "should-not" if is_negative else "should"
         changes.append(FileChange(place, "rules", rules))
         names += tightest
-    return Edit(f"the rule{'s' if len(names) > 1 else ''} {some_of(names)} as should", changes)
+    return Edit(
+        f'rule{"s" if len(names) > 1 else ""} {some_of(names)} relaxed to "should"', changes
+    )
 
 
 def _spare_places(rule: Rule, cluster: str, datacenter: Datacenter) -> int:
@@ -254,7 +256,7 @@ def with_arbiter(
             written = file.at((*place, "quorum"))
             kept = written if isinstance(written, dict) else {}
             changes.append(FileChange(place, "quorum", kept | {"arbiter": True}))
-    return Edit("an arbiter", changes)
+    return Edit("a witness (arbiter)", changes)
 
 
 def enable_ha(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
@@ -263,7 +265,7 @@ def enable_ha(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
 
 def enable_host_autonomy(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     if weakness.allowed_s >= 0.0:
-        yield Edit("HA without management", [FileChange(("vrm",), "needed_for_ha", False)])
+        yield Edit("HA independent of management", [FileChange(("vrm",), "needed_for_ha", False)])
 
 
 def add_vrm_node(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
@@ -283,27 +285,27 @@ def add_array_node(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit
 def shorten_queue(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     if weakness.allowed_s < 0.0:
         return
-    yield Edit("an earlier restart", in_vms(file, weakness.vms, "restart_priority", "high"))
+    yield Edit("a higher restart priority", in_vms(file, weakness.vms, "restart_priority", "high"))
     changes = []
     for cluster in weakness.clusters:
         at_once = min(max(2 * cluster.restarts_per_host, 8), _MOST_RESTARTS)
         changes += in_clusters(file, [cluster], "restarts_per_host", at_once)
-    yield Edit("more restarts at a time", changes)
+    yield Edit("more parallel restarts", changes)
 
 
 def restart_guests(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     changes = in_vms(file, weakness.vms, "on_guest_fault", "restart")
-    yield Edit("a restart of failed guests", changes)
+    yield Edit("restarts of failed guests", changes)
 
 
 def restart_without_storage(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     changes = in_clusters(file, weakness.clusters, "storage_fault", "restart")
-    yield Edit("a restart on a host that has storage", changes + _with_ha(weakness, file))
+    yield Edit("restarts on a host with storage access", changes + _with_ha(weakness, file))
 
 
 def restart_isolated(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     changes = in_clusters(file, weakness.clusters, "isolation_response", "stop")
-    yield Edit("a restart of isolated VMs", changes + _with_ha(weakness, file))
+    yield Edit("restarts of isolated VMs", changes + _with_ha(weakness, file))
 
 
 def thicken_volumes(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:

@@ -46,12 +46,12 @@ class Escapes:
         # These suffered where they were without being on a target, as behind a switch.
         beside = self._decisive - struck
         if moved := sorted(vm for vm in beside if old_host_of.get(vm) != self._host_of.get(vm)):
-            yield f"it moves {some_of(moved)}, and the fault cannot follow"
+            yield f"it moves {some_of(moved)} out of the fault's reach, so it can't be tested"
         hosts = self._rack_of.keys()
         added = hosts - {host.name for host in self._before.hosts}
         for fault in run.faults:
             if not hosts.isdisjoint(fault.peers) and added - {*fault.targets, *fault.peers}:
-                yield f"the fault {fault.name} spares the links of the new host"
+                yield f"the fault {fault.name} doesn't affect the new host's links"
         if lucky := list(self._with_lucky_standby(run)):
             yield f"nothing keeps the standby of {some_of(lucky)} off the other targets"
 

@@ -43,7 +43,7 @@ _OF_OWN_TIMERS = (
     Cause.START_DELAY,
 )
 
-_ON_NEW_HOST = "add a host, with a second VM that answers meanwhile"
+_ON_NEW_HOST = "add a host with a second VM that can take over"
 
 _OF_STORAGE = (Cause.NO_STORAGE, Cause.STORAGE_DELAY, Cause.POOL_BLOCKED, Cause.POOL_STALL)
 _OF_ISOLATION = (Cause.ISOLATED, Cause.ISOLATION_DELAY)

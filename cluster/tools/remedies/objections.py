@@ -51,7 +51,7 @@ def harm_to_others(before: Run, after: Run, *, is_redirected: bool) -> Iterator[
         if stays_down(new) and not stays_down(old):
             yield f"{new.name} stays down instead"
         elif new.lost_s > (1.0 + MORE_SHARE) * old.lost_s + SLACK_S:
-            times = f"{format_span(new.lost_s)} in place of {format_span(old.lost_s)}"
+            times = f"{format_span(new.lost_s)} instead of {format_span(old.lost_s)}"
             yield f"{new.name} is down for {times}"
     if after.outcomes.get(_LOST_DATA, 0.0) > before.outcomes.get(_LOST_DATA, 0.0):
         yield "more data is lost"

@@ -28,7 +28,7 @@ def speed_up_line(shortfall: Shortfall, _: WrittenDatacenter) -> Iterator[Edit]:
     for change_bps in (load.change_bps, peak_bps):
         speed = format_rate(_offered_bps(_HEADROOM * change_bps))
         change = FileChange(("second_site",), "bandwidth", speed.replace(" ", ""))
-        yield Edit(f"a faster line of {speed}", [change])
+        yield Edit(f"a faster site link ({speed})", [change])
 
 
 def _offered_bps(least_bps: float) -> float:

@@ -56,7 +56,7 @@ class Spread:
         one = f"a {_ORDINALS.get(total, 'further')} failure domain"
         added = one if missing == 1 else f"{missing} failure domains"
         noun = "racks" if self.is_of_racks else "hosts"
-        return f"add {added}, and spread the VMs over {total} {noun}"
+        return f"add {added} and spread the VMs across {total} {noun}"
 
 
 def has_spare_vm(group: ServiceGroup) -> bool:

@@ -29,7 +29,7 @@ def start_after_storage(weakness: Weakness, file: WrittenDatacenter) -> Iterator
         if cluster.name in with_ha and cluster.restart_timeout_s is not None:
             timeout = _with_reserve(cluster.restart_timeout_s + weakness.late_s)
             changes += in_clusters(file, [cluster], "restart_timeout", timeout)
-    yield Edit("more attempts of HA" if with_ha else "a delayed autostart", changes)
+    yield Edit("more HA restart attempts" if with_ha else "a delayed autostart", changes)
 
 
 def start_after_needs(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
@@ -55,7 +55,7 @@ def restart_needs_first(weakness: Weakness, file: WrittenDatacenter) -> Iterator
         vms = [specs[vm] for vm in sorted(step) if specs[vm].restart_priority not in fitting]
         changes += in_vms(file, vms, "restart_priority", priority.value)
     if waiting:
-        yield Edit("restarts in steps", changes)
+        yield Edit("staged restarts", changes)
 
 
 def _later_autostarts(weakness: Weakness, file: WrittenDatacenter) -> list[FileChange]:

@@ -35,35 +35,35 @@ class Remedy(NamedTuple):
 
 #: The advice names no VM, so that a weak spot of many services has few remedies.
 REMEDIES: Mapping[Sort, Remedy] = {
-    Sort.ONE_RACK: Remedy("put hosts into a second rack, or write their real racks into the file"),
+    Sort.ONE_RACK: Remedy(
+        "move some hosts to a second rack, or specify their actual racks in the file"
+    ),
     Sort.NETWORK: Remedy("give the management network a second, independent path"),
     Sort.NO_QUORUM: Remedy("add a vote", [edits.add_arbiter]),
     Sort.LOST: Remedy("keep the volumes in a pool or on an array, and keep backups elsewhere"),
-    Sort.OLD_COPY: Remedy("copy more often, or keep the volumes in a pool or on an array"),
+    Sort.OLD_COPY: Remedy("replicate more often, or keep the volumes in a pool or on an array"),
     Sort.MONITORS: Remedy("give the pool more monitors"),
     Sort.COPIES: Remedy("give the pool more hosts, monitors and copies", [pool_edits.enlarge_pool]),
-    Sort.STALL: Remedy("shorten the stall of the pool, or add a VM on other storage"),
+    Sort.STALL: Remedy("shorten the pool's stall time, or add a VM on other storage"),
     Sort.LOCAL: Remedy(
         "keep the volumes in a pool or on an array, replicate them, or add a VM on another host "
-        "that can replace it"
+        "that can take over"
     ),
     Sort.MANAGEMENT: Remedy(
-        "let hosts restart VMs without management (vrm: {needed_for_ha: false}), or keep two VMs "
-        "of the VRM on different hosts, with a short vrm.takeover",
+        "let hosts restart VMs without management (vrm: {needed_for_ha: false}), or run two VRM "
+        "VMs on different hosts, with a short vrm.takeover",
         [edits.enable_host_autonomy],
     ),
-    Sort.WATCHDOG: Remedy(
-        "switch high availability on (ha: true), or keep VMs with HA off such hosts"
-    ),
+    Sort.WATCHDOG: Remedy("enable HA (ha: true), or keep HA-enabled VMs off such hosts"),
     Sort.TOGETHER: Remedy(
         "separate the VMs with an anti-affinity (keep-apart) rule, across racks if they share one",
         [edits.keep_apart],
     ),
     Sort.ONE_ARRAY: Remedy(
-        "put the volumes of these VMs on different arrays, or give the array a standby"
+        "put these VMs' volumes on different arrays, or give the array a standby"
     ),
     Sort.NO_HOST: Remedy(
-        "make a second host eligible for the VM, or add a VM on another host that can replace it",
+        "make a second host eligible for the VM, or add a VM on another host that can take over",
         [edits.soften_rules, edits.add_host],
     ),
     Sort.NONE_LEFT: Remedy(
@@ -72,63 +72,63 @@ REMEDIES: Mapping[Sort, Remedy] = {
     Sort.NO_ROOM: Remedy(
         "add memory or a host, or reserve capacity with admission control", [edits.add_host]
     ),
-    Sort.STANDBY: Remedy("raise least_hosts of power_management, or shorten the boot of the hosts"),
-    Sort.PRIORITY: Remedy(
-        "raise the restart_priority of the VM above that of the others, or add capacity"
-    ),
-    Sort.HA: Remedy("switch high availability on (ha: true)", [edits.enable_ha]),
+    Sort.STANDBY: Remedy("raise least_hosts in power_management, or shorten the hosts' boot time"),
+    Sort.PRIORITY: Remedy("give the VM a higher restart_priority than the others, or add capacity"),
+    Sort.HA: Remedy("enable HA (ha: true)", [edits.enable_ha]),
     Sort.QUEUE: Remedy(
-        "raise the restart_priority of the VM, or restarts_per_host of the cluster",
+        "raise the VM's restart_priority or the cluster's restarts_per_host",
         [edits.shorten_queue],
     ),
     Sort.STORAGE_FAULT: Remedy(
-        "set storage_fault of the cluster to restart", [edits.restart_without_storage]
+        "set the cluster's storage_fault to restart", [edits.restart_without_storage]
     ),
-    Sort.UNREACHABLE: Remedy("connect all hosts of the cluster to the networks of the VM"),
+    Sort.UNREACHABLE: Remedy("connect all hosts in the cluster to the VM's networks"),
     Sort.ISOLATION: Remedy(
-        "set isolation_response of the cluster to stop, so that the VM can restart",
+        "set the cluster's isolation_response to stop so that the VM can restart",
         [edits.restart_isolated],
     ),
     Sort.ARRAY: Remedy(
-        "give the array a standby, or add a VM on another array that can replace this one",
+        "give the array a standby, or add a VM on another array that can take over",
         [edits.add_array_node],
     ),
     Sort.ONE_SWITCH: Remedy("put the VMs on hosts behind different switches"),
     Sort.UPLINK: Remedy("give each host a second uplink"),
-    Sort.SWITCH: Remedy("connect each host, and each switch of a rack, to a second switch"),
+    Sort.SWITCH: Remedy("connect each host and each rack switch to a second switch"),
     Sort.DATASTORE: Remedy(
-        "keep space free in the datastore, or add a VM on another one", [edits.thicken_volumes]
+        "keep free space on the datastore, or add a VM on another datastore",
+        [edits.thicken_volumes],
     ),
-    Sort.GUEST: Remedy("set on_guest_fault of the VM to restart", [edits.restart_guests]),
+    Sort.GUEST: Remedy("set the VM's on_guest_fault to restart", [edits.restart_guests]),
     Sort.SLOW: Remedy(
-        "add a second VM that answers meanwhile", [edits.shorten_delay, edits.protect_vms]
+        "add a second VM to cover the outage", [edits.shorten_delay, edits.protect_vms]
     ),
-    Sort.ALONE: Remedy("add a second VM that can answer in its place"),
+    Sort.ALONE: Remedy("add a second VM that can take over"),
     Sort.NO_VRM: Remedy(
         "give the VRM a standby (vrm: {standby: true}), or add a VM on another host",
         [edits.enable_host_autonomy, edits.add_vrm_node],
     ),
     Sort.CYCLE: Remedy(
         "let one of these guests boot without the others, or add a VM outside the cycle that "
-        "meets its need"
+        "provides what it needs"
     ),
     Sort.EARLY_START: Remedy(
-        "start VMs only after their storage: raise autostart_delay, or with HA restart_timeout",
+        "start VMs only once their storage is up: raise autostart_delay or, with HA, "
+        "restart_timeout",
         [start_edits.start_after_storage],
     ),
     Sort.START_ORDER: Remedy(
-        "start the guest after the VMs that it needs: by restart_in_steps with a higher "
-        "restart_priority for these, or without HA by autostart_delay",
+        "start the guest after the VMs it needs: use restart_in_steps and give them a higher "
+        "restart_priority or, without HA, use autostart_delay",
         [start_edits.restart_needs_first, start_edits.start_after_needs],
     ),
-    Sort.NEED: Remedy("add a second VM that meets the need, on another host"),
+    Sort.NEED: Remedy("add a second VM on another host that can meet this dependency"),
     Sort.ALL_HOSTS: Remedy(
         "add hosts in another rack or site, with independent power", [edits.add_host]
     ),
     Sort.STORAGE_PATH: Remedy("give the storage network a second, independent path"),
     Sort.USER_PATH: Remedy("give the VM network a second, independent path"),
     Sort.WITNESS: Remedy("bring the witness (arbiter) back, and keep it at a third site"),
-    Sort.FEW_DOMAINS: Remedy("add a failure domain, and spread the VMs over all of them"),
+    Sort.FEW_DOMAINS: Remedy("add a failure domain and spread the VMs across all of them"),
     Sort.SNAPSHOT: Remedy("delete the snapshot, or add space to the datastore"),
     Sort.OTHER: Remedy(""),
 }
@@ -155,14 +155,14 @@ EDITS_BY_FIGURE: Mapping[str, Callable[[Shortfall, WrittenDatacenter], Iterator[
 
 #: Advice against ``Sort.SLOW`` where operators can shorten the longest wait.
 _OF_TIMERS: Mapping[Cause, str] = {
-    Cause.GUEST_BOOT: "shorten the boot, or add a VM that answers meanwhile",
-    Cause.ARRAY_BOOT: "keep the array on a power supply of its own, or add a VM on other storage",
-    Cause.START_DELAY: "shorten autostart_delay, or switch high availability on (ha: true)",
-    Cause.TAKEOVER: "shorten the takeover of the service",
-    Cause.MEMBER_TAKEOVER: "shorten the takeover of the guest cluster",
-    Cause.ARRAY_TAKEOVER: "add a VM on another array that can replace this one",
-    Cause.ISOLATION_DELAY: "shorten isolation_delay, or add a VM that answers meanwhile",
-    Cause.STORAGE_DELAY: "shorten storage_fault_delay, or add a VM that answers meanwhile",
+    Cause.GUEST_BOOT: "shorten the boot time, or add a VM to cover the outage",
+    Cause.ARRAY_BOOT: "give the array its own power supply, or add a VM on other storage",
+    Cause.START_DELAY: "shorten autostart_delay, or enable HA (ha: true)",
+    Cause.TAKEOVER: "shorten the service's takeover time",
+    Cause.MEMBER_TAKEOVER: "shorten the guest cluster's takeover time",
+    Cause.ARRAY_TAKEOVER: "add a VM on another array that can take over",
+    Cause.ISOLATION_DELAY: "shorten isolation_delay, or add a VM to cover the outage",
+    Cause.STORAGE_DELAY: "shorten storage_fault_delay, or add a VM to cover the outage",
 }
 
 #: It prevents the failure, so it also helps VMs that nothing would restart.
@@ -174,28 +174,28 @@ _OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
         Sort.NETWORK: "give Corosync a second link, on another network",
         Sort.NO_ROOM: "add memory or a host",
         Sort.PRIORITY: "add memory or a host",
-        Sort.QUEUE: "spread the VMs over more hosts",
+        Sort.QUEUE: "spread the VMs across more hosts",
         Sort.STORAGE_FAULT: f"{_SECOND_PATH} to its storage",
         Sort.ISOLATION: f"{_SECOND_PATH} to its networks",
-        Sort.EARLY_START: "give the nodes a first guest boot delay (autostart_delay), or with HA "
+        Sort.EARLY_START: "give the nodes a first guest boot delay (autostart_delay) or, with HA, "
         "raise max_restart (restart_timeout)",
-        Sort.START_ORDER: "let the guest wait for longer, or without HA start it later "
-        "(autostart_delay); HA has no order of starts",
+        Sort.START_ORDER: "let the guest wait longer or, without HA, start it later "
+        "(autostart_delay); HA doesn't support a start order",
         Sort.GUEST: "give the VM a watchdog device (on_guest_fault: restart)",
     },
     "vsphere": {
         Sort.STORAGE_FAULT: "let VM Component Protection restart VMs (storage_fault: restart)",
-        Sort.GUEST: "switch VM Monitoring on (on_guest_fault: restart)",
+        Sort.GUEST: "enable VM Monitoring (on_guest_fault: restart)",
     },
 }
 
 #: Remedies for a datacenter that has a setting of the usual ones.
 _FURTHER: Mapping[Sort, str] = {
     Sort.STORAGE_FAULT: f"{_SECOND_PATH} to its storage",
-    Sort.ARRAY: "add a VM on another array that can replace this one",
-    Sort.QUEUE: "spread the VMs over more hosts",
+    Sort.ARRAY: "add a VM on another array that can take over",
+    Sort.QUEUE: "spread the VMs across more hosts",
     Sort.NO_ROOM: "add memory or a host",
-    Sort.UPLINK: "keep the uplinks of a host from failing together: use separate network cards",
+    Sort.UPLINK: "keep a host's uplinks from failing together: use separate NICs",
     Sort.SWITCH: "keep the redundant paths from failing together: give the switches separate "
     "power, and update one at a time",
 }
@@ -237,7 +237,7 @@ def _is_applied(reason: Reason, datacenter: Datacenter) -> bool:
 
 def _for_restarts(datacenter: Datacenter) -> str:
     """Return what helps if restarts wait for the VRM."""
-    autonomy = "switch host autonomy on (vrm: {needed_for_ha: false})"
+    autonomy = "enable host autonomy (vrm: {needed_for_ha: false})"
     if datacenter.standby_vrm:
         return "add a VM on another host"
     if datacenter.manager.vms:  # a VRM in VMs cannot have the key standby
@@ -261,7 +261,7 @@ def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
     if sort is Sort.NO_QUORUM:
         remedy = more_votes(datacenter, reason.about, reason.lost)
     if reason.needs_ha and not remedy.startswith(_SECOND_PATH):
-        return f"{remedy}; VMs also need high availability (ha: true)"
+        return f"{remedy}; the VMs also need HA (ha: true)"
     if sort in (Sort.HA, Sort.WATCHDOG) and reason.autostart:
-        return f"{remedy}; with autostart, a VM at least returns with its host"
+        return f"{remedy}; with autostart, a VM at least comes back with its host"
     return remedy

@@ -115,7 +115,10 @@ def _run_trial(candidate: Candidate, loaded: Loaded, evidence: Evidence, runs: _
     while escapes.vms and (trial.outcome is TrialOutcome.PASSED or trial.helps):
         following = escapes.follow_vms() if len(trial.findings) < MOST_RUNS else None
         if following is None:
-            return _rejected(trial, f"it moves {some_of(escapes.vms)}, and the fault cannot follow")
+            return _rejected(
+                trial,
+                f"it moves {some_of(escapes.vms)} out of the fault's reach, so it can't be tested",
+            )
         after = runs.run_edited(addressed.narrow_experiment(candidate.loaded, following))
         trial = _judge_redirected_run(trial, runs.baseline_for(after), after, addressed, escapes)
         escapes.record_run(after.run)
@@ -156,7 +159,7 @@ def _judge_redirected_run(
         trial, findings=(*trial.findings, finding), unaddressed=tuple(sorted(unaddressed))
     )
     if judgement is Judgement.FAIL and not (trial.helps and _helps(before, after)):
-        return _rejected(trial, f"it only moves {some_of(escapes.vms)} out of the fault")
+        return _rejected(trial, f"it only moves {some_of(escapes.vms)} away from the fault")
     if judgement not in (Judgement.PASS, Judgement.FAIL):
         return _rejected(trial, after.verdict.why, TrialOutcome.INCONCLUSIVE)
     objections = list(_objections(trial, before, after.run, is_redirected=True))

@@ -33,10 +33,9 @@ from fusion.health.accounts.words import CauseRow, cause_rows
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import needs_in, vms_of_need
 
-_IN_TURN = "give the orders in turn, so that each VM is back before the next one goes down"
+_IN_TURN = "run the operations one at a time, so that each VM is back before the next one goes down"
 _AFTER_NEEDS = (
-    "let the guest wait for longer (boot_needs_timeout), or boot it only once the VMs that it "
-    "needs work"
+    "let the guest wait longer (boot_needs_timeout), or boot it only once the VMs it needs are up"
 )
 
 

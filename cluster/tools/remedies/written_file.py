@@ -178,7 +178,7 @@ class WrittenDatacenter:
         return " of the new file" if self._is_packaged else ""
 
     def _on_new_file(self) -> str:
-        return f"in a new file; name it as datacenter in {self._experiment()}, in place of scenario"
+        return f"in a new file; in {self._experiment()}, replace scenario with datacenter: FILE"
 
     def _experiment(self) -> str:
         is_own = loader.is_path(self._loaded.source)

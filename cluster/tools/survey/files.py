@@ -112,7 +112,7 @@ def experiment_file(number: int, origin: Origin, finding: Finding, folder: Path)
         expectations.append("lost_durable_entries == 0")
     tree: dict[str, Any] = {
         "experiment": f"weak-spot-{number}",
-        "question": f"{case}: what does {finding.service} lose? In the survey, {lost_s:.1f} s.",
+        "question": f"{case}: how long is {finding.service} down? The survey found {lost_s:.1f} s.",
         **origin.tree(folder, _harmed_services(finding)),
         "settle": f"{SETTLE_S:g}s",
         "duration": f"{case.end_s:g}s",

@@ -308,7 +308,7 @@ def _with_years(result: SurveyResult, survey: Survey, causes: Sequence[Cause]) -
     down = staying_down(survey)
     omitted = dict(down)
     for name, reason in with_fewer_hosts(datacenter).items():
-        omitted[name] = f"{down[name]}; besides, {reason}" if name in down else reason
+        omitted[name] = f"{down[name]}; also, {reason}" if name in down else reason
     omitted = in_invalid_trials(survey) | omitted
     services = tuple(sorted(_years(survey, causes, omitted), key=_rank))
     assumptions = assumptions_of(
@@ -444,7 +444,7 @@ def _years(
             most_s = min(sum(untried_s[name].values(), 0.0), YEAR_S - year.expected_s)
             high_s = high_with_s(name, own[name], untried_s[name]) if most_s else year.high_s
         if complete and not at_least and year.high_s <= (1.0 - service.objective) * YEAR_S < high_s:
-            at_least = "pairs of failures that were not tried could break its objective"
+            at_least = "untested pairs of failures could make it miss its objective"
         found = _service(service, year, complete, own[name], at_least)
         yield replace(found, untried_pairs_s=most_s)
 

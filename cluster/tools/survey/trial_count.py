@@ -35,7 +35,7 @@ def cost_sentence(datacenter: Datacenter, *, is_quick: bool, given: Collection[s
     if is_quick:
         cost = f"a quick survey runs {trials}"
     else:
-        cost = f"a full survey runs {trials} of single failures, and then pairs"
+        cost = f"a full survey runs {trials} for single failures, then tests pairs"
     ways = [f"{way} with {option}" for option, way in _ways(datacenter) if option not in given]
     if not ways or (is_quick and count <= FEW_TRIALS):
         return cost
@@ -53,7 +53,7 @@ def joined_sentence(datacenter: Datacenter) -> str:
         return ""
     return (
         f"up to {largest} clusters have to be simulated together, which takes longer; they are "
-        f"joined by {joined_by(datacenter)}"
+        f"linked by {joined_by(datacenter)}"
     )
 
 

@@ -123,7 +123,9 @@ def _instant_takeovers(asked: Sequence[Question], run: Run, site: Datacenter) ->
     }
     if not groups:
         return ""
-    return f"requests to {some_of([*groups])} move to another VM at once (services.needs.takeover)"
+    return (
+        f"requests to {some_of([*groups])} switch to another VM instantly (services.needs.takeover)"
+    )
 
 
 def _survived_storage_waits(questions: Sequence[Question], run: Run, site: Datacenter) -> str:
@@ -142,8 +144,8 @@ def _survived_storage_waits(questions: Sequence[Question], run: Run, site: Datac
         return ""
     survive = "survives" if len(waits_s) == 1 else "survive"
     return (
-        f"{some_of([*waits_s])} {survive} {format_span(max(waits_s.values()))} without storage; "
-        "a real guest may time out, and need a reboot (vms.disk_timeout)"
+        f"{some_of([*waits_s])} {survive} {format_span(max(waits_s.values()))} without storage; a "
+        "real guest may time out and need a reboot (vms.disk_timeout)"
     )
 
 

@@ -32,7 +32,9 @@ def close_calls(
     for key, error in left_out.errors.items():
         figure = FIGURES[FigureKey.parsed(key).figure]
         if figure.approximation is Approximation.ENTRIES and math.isinf(error):
-            yield CloseCall(None, "entries were lost from a time in which not all were written")
+            yield CloseCall(
+                None, "entries were lost from a period in which some writes were skipped"
+            )
             break
     judged: list[Hypothesis | Condition] = [*experiment.hypotheses, *experiment.expectations]
     judged += experiment.aborts
@@ -43,9 +45,9 @@ def close_calls(
         error = left_out.errors.get(key_of(condition), 0.0)
         name = FigureKey.of(condition)
         if is_on_gauge and _changes_in_skip(condition, run, left_out):
-            yield CloseCall(of, f"{name} passed its limit in skipped time")
+            yield CloseCall(of, f"{name} crossed its limit during skipped time")
         elif _is_near_limit(of, run, error, shift_s, is_abort=is_abort):
-            yield CloseCall(of, f"{name} is too near its limit for the shortcuts")
+            yield CloseCall(of, f"{name} is too close to its limit for shortcuts")
 
 
 def _changes_in_skip(condition: Condition, run: Run, left_out: LeftOut) -> bool:

@@ -79,7 +79,7 @@ def hasty_give_up(account: OutageAccount | None, run: Run, site: Datacenter) -> 
             late_s = array_returns_s(wait.subject, run, site) - wait.from_s
             is_assumed = not _is_written(RESTART_TIMEOUT_KEY, cluster.name, site)
             if is_assumed and timeout_s + late_s <= LONGEST_RESTART_TIMEOUT_S:
-                more = f"with {format_span(max(late_s, 1.0))} more, HA would start {wait.vm}"
+                more = f"given {format_span(max(late_s, 1.0))} more, HA would start {wait.vm}"
                 return f"{RESTART_TIMEOUT_KEY} {format_span(timeout_s)}; {more}"
     return ""
 
@@ -102,13 +102,13 @@ def _instant_boots(arrays: Sequence[ArraySpec], run: Run, site: Datacenter) -> I
         was_down = site.name in nodes or (nodes >= set(array.nodes) and bool(crashes))
         is_assumed = not (array.boot_s or _is_written(ARRAY_BOOT_KEY, array.name, site))
         if was_down and is_assumed:
-            yield f"array {array.name} boots in 0s; a real one needs minutes ({ARRAY_BOOT_KEY})"
+            yield f"array {array.name} boots in 0s; a real one takes minutes ({ARRAY_BOOT_KEY})"
 
 
 def _quick_takeovers(arrays: Sequence[ArraySpec], run: Run) -> Iterator[str]:
     taken_over = {wait.subject for wait in run.waits if wait.cause is Cause.ARRAY_TAKEOVER}
     for name in (array.name for array in arrays if array.name in taken_over):
-        yield f"the takeover in array {name} needs seconds; real controllers can need minutes"
+        yield f"takeover in array {name} takes seconds; real controllers can take minutes"
 
 
 def _boots_without_reads(
@@ -123,7 +123,7 @@ def _boots_without_reads(
     for array in arrays:
         count = most[array.name]
         if count >= _MANY_BOOTS or (count > 1 and count * _BOOT_IOPS > array.iops):
-            yield f"{count} VMs boot at once, and read nothing from {array.name} (vms.disk)"
+            yield f"{count} VMs boot simultaneously without reading from {array.name} (vms.disk)"
 
 
 def _patient_starts(vms: Sequence[VmSpec], run: Run, site: Datacenter) -> Iterator[str]:
@@ -145,8 +145,8 @@ def _patient_starts(vms: Sequence[VmSpec], run: Run, site: Datacenter) -> Iterat
     if late:
         waited_s, name, key = max(late)
         yield (
-            f"the start of {name} waits {format_span(waited_s)} for its storage; a real platform "
-            f"may give up before that ({key})"
+            f"{name} waits {format_span(waited_s)} for storage before starting; a real platform "
+            f"may give up sooner ({key})"
         )
 
 

@@ -37,7 +37,7 @@ class WorstPhase(NamedTuple):
     def reason(self) -> str:
         restart = self.restart
         if restart.age_s is not None and round(restart.age_s) > restart.every_s:
-            return f"the copy of {restart.vm} was overdue"
+            return f"{restart.vm}'s copy was overdue"
         return f"{restart.vm} is copied every {format_seconds(restart.every_s)}"
 
 
@@ -86,7 +86,7 @@ def held_up_copies(condition: Condition, run: Run) -> Iterator[str]:
     worst_s = restart.every_s + held_s
     if held_s >= 1.0 and worst_s > condition.bound:
         yield (
-            f"the copy of {restart.vm} was recent when a fault stopped copying for "
+            f"{restart.vm}'s copy was recent when a fault stopped replication for "
             f"{format_span(held_s)}; up to {format_span(worst_s)} can be lost ({restart.key})"
         )
 
@@ -105,7 +105,7 @@ def lucky_return(condition: Condition, run: Run, site: Datacenter) -> str:
         is_asked = fnmatchcase(vm, condition.pattern or "*")
         if could_fail and has_stayed and is_asked and host in boots_s:
             boot = format_span(boots_s[host])
-            return f"hosts.boot {boot}; with a slower {host}, {vm} would restart from its copy"
+            return f"hosts.boot {boot}; if {host} booted slower, {vm} would restart from its copy"
     return ""
 
 
@@ -116,13 +116,13 @@ def copy_age(restarts: Sequence[CopyRestart]) -> str:
     restart = max(restarts, key=lambda it: (max(it.every_s, it.age_s or 0.0), it.age_s or 0.0))
     interval = format_seconds(restart.every_s)
     if restart.age_s is None:
-        clause = f"can be {interval} old"
+        clause = f"can be up to {interval} old"
     elif (age_s := round(restart.age_s)) <= restart.every_s:
-        clause = f"was {format_seconds(age_s)} old; it can be {interval} old"
+        clause = f"was {format_seconds(age_s)} old; the worst case is {interval}"
     else:
         clause = f"was {format_seconds(age_s)} old; one is due every {interval}"
-        clause += "" if restart.is_at_other_site else ", but needs both hosts, and space"
-    return f"the copy of {restart.vm} {clause} ({restart.key})"
+        clause += "" if restart.is_at_other_site else ", but needs both hosts and free space"
+    return f"{restart.vm}'s copy {clause} ({restart.key})"
 
 
 def _limited_restarts(condition: Condition, run: Run) -> list[CopyRestart]:

@@ -87,4 +87,4 @@ def why_no_downtime(condition: Condition, run: Run) -> str:
     """Return why the downtime of VMs has no value; empty for other figures."""
     if not is_of_vms(condition, run.services):
         return ""
-    return run.unrecorded or "no such VM was meant to run"
+    return run.unrecorded or "no such VM was supposed to be running"

@@ -77,7 +77,7 @@ def explain_too_long(epilogue_s: float, speed: float) -> str:
         return ""
     return (
         f"Late effects need an epilogue of {format_seconds(epilogue_s)}, which would take over "
-        f"{format_seconds(LONGEST_REAL_S)} of real time; lengthen the duration by that much."
+        f"{format_seconds(LONGEST_REAL_S)} of real time; extend the duration by that much."
     )
 
 

@@ -112,7 +112,7 @@ def _in_worst_phase(measured: Finding, run: Run) -> Finding:
     if not is_broken and measured.judgement is INCONCLUSIVE:
         return measured
     possible = f"up to {format_measured(worst.loss, condition)}" if worst.is_counted else "more"
-    shown = f"{possible} possible, as {worst.reason}"
+    shown = f"{possible} possible because {worst.reason}"
     if measured.value is not None:
         shown = f"{format_measured(measured.value, condition)} measured, {shown}"
     judgement = FAIL if is_broken else measured.judgement
@@ -126,7 +126,7 @@ def _failure_by_endless_outage(undecided: Finding, run: Run) -> Finding | None:
     if endless is None:
         return None
     still = f"after {format_seconds(endless.lasts_s)}, {endless.sentence}"
-    sentence = format_outcome(f"{still}, and only an operator can end that", condition)
+    sentence = format_outcome(f"{still}, and only an operator can fix that", condition)
     return replace(undecided, judgement=FAIL, sentence=f"{sentence}.")
 
 
@@ -150,7 +150,7 @@ def _without_value(condition: Condition, run: Run, beside: float | None) -> Find
         or why_incomplete(condition, run)
         or why_no_recovery_time(condition, run)
         or why_no_downtime(condition, run)
-        or f"the run has no value for it ({FigureKey.of(condition).meaning})"
+        or f"the run produced no value for it ({FigureKey.of(condition).meaning})"
     )
     sentence = f"{UNMEASURED}: {missing}."
     return Finding(condition, INCONCLUSIVE, sentence, None, beside)

@@ -34,8 +34,8 @@ MOMENTS = {
     When.START: "before the faults",
     When.END: "at the end",
     When.EDGE: "before the faults and at the end",
-    When.CONTINUOUS: "all the time",
-    When.ON_CHAOS: "while a fault lasts",
+    When.CONTINUOUS: "at all times",
+    When.ON_CHAOS: "while a fault is active",
 }
 
 _COMPARISONS = {
@@ -47,9 +47,10 @@ _COMPARISONS = {
 }
 #: Names of figures that are not made of the words of their key.
 _PHRASES = {
+    "orders_s": "longest operation",
     "given_up": "unfinished failovers",
     "service_lost_s": "service downtime",
-    ERROR_BUDGET_USED: "error budget use",
+    ERROR_BUDGET_USED: "error budget used",
     "service_longest_outage_s": "longest service outage",
     "service_degraded_s": "degraded service",
     "service_unmeasured_s": "unmeasured time",

@@ -237,10 +237,10 @@ def judge_hypothesis(
         )
     if run.aborted and hypothesis.when in AT_END:
         return finding(
-            INCONCLUSIVE, "Could not be measured at the end, because the run was aborted."
+            INCONCLUSIVE, "Could not be measured at the end because the run was aborted."
         )
     if found.failed is None:
-        why = ": a latency needs answers" if condition.figure in OF_LATENCY else ""
+        why = ": there were no responses to time" if condition.figure in OF_LATENCY else ""
         return finding(INCONCLUSIVE, f"Could not be measured{_at_what(hypothesis, found)}{why}.")
     if not found.failed:
         at_end = hypothesis.when in AT_END
@@ -260,11 +260,11 @@ def judge_hypothesis(
             missing = missing or _why_recovery_is_unproved(hypothesis, run)
         if found.fails_at_end and not run.epilogue_s:
             missing = (
-                "it still failed at the end, and may exceed its tolerance; lengthen the duration"
+                "it was still failing at the end and may exceed its tolerance; extend the duration"
             )
         if missing:
             return finding(INCONCLUSIVE, f"{UNMEASURED}: {missing}.")
-        passing = f"; it failed for {format_seconds(found.lasted_s)}, which is tolerated"
+        passing = f"; it failed for {format_seconds(found.lasted_s)}, which is within tolerance"
         scope = without_errors(condition, run) if is_over_time else ""
         return finding(PASS, f"Held{scope}{passing if found.lasted_s else ''}.")
     failure = explain_failure(condition, found.from_s, found.lasted_s, found.value)
@@ -286,7 +286,7 @@ def explain_failure(
 def _why_recovery_is_unproved(hypothesis: Hypothesis, run: Run) -> str:
     if not (_covers_end(hypothesis, run.faults) and _is_recovering(hypothesis, run.looks)):
         return ""
-    return f"fewer than {GOOD_REQUESTS} requests followed its last failure; lengthen the duration"
+    return f"fewer than {GOOD_REQUESTS} requests followed its last failure; extend the duration"
 
 
 def _why_senders_wait(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> str:
@@ -305,10 +305,10 @@ def _why_senders_wait(hypothesis: Hypothesis, run: Run, faults: Sequence[Observe
         return ""
     period = f"for {format_seconds(found.lasted_s)}, starting at {format_seconds(found.from_s)}"
     if not key.startswith("traffic_"):
-        return f"{period}, clients waited longer than it allows"
+        return f"{period}, clients waited longer than allowed"
     return (
-        f"{period}, senders waited longer than it allows, or were down; if the report shows that a "
-        "sender was down, name the others with 'of'"
+        f"{period}, senders waited longer than allowed or were down; if the report shows that a "
+        "sender was down, select the others with 'of'"
     )
 
 

@@ -15,14 +15,14 @@ def explain_interference(control: Run, run: Run) -> str:
     if foreign := describe_foreign_faults(control, run):
         first, *others = foreign
         more = f", and {format_count(len(others), 'more fault')}" if others else ""
-        return f"It met a fault that someone else has started: {first}{more}."
+        return f"Someone else injected a fault: {first}{more}."
     return next((explain_unhealed(fault) for fault in run.faults if fault.ended_early), "")
 
 
 def describe_foreign_faults(control: Run, run: Run) -> list[str]:
     """Return a text such as ``host_crash of h1 at 6s of the control`` for each foreign fault."""
     return [
-        *(_describe(fault, "the control") for fault in control.foreign_faults),
+        *(_describe(fault, "the control run") for fault in control.foreign_faults),
         *(_describe(fault, "the run") for fault in run.foreign_faults),
     ]
 
@@ -33,9 +33,9 @@ def explain_unhealed(fault: ObservedFault) -> str:
 
 
 def _describe(fault: ForeignFault, which_run: str) -> str:
-    what = f"{fault.kind} of {format_names(fault.targets, MOST_NAMES)}"
+    what = f"{fault.kind} on {format_names(fault.targets, MOST_NAMES)}"
     if fault.site:
         what += f" (site {fault.site})"
     if fault.began_s < 0:
-        return f"{what} at {format_span(-fault.began_s)} before {which_run}"
-    return f"{what} at {format_span(fault.began_s)} of {which_run}"
+        return f"{what}, {format_span(-fault.began_s)} before {which_run}"
+    return f"{what}, {format_span(fault.began_s)} into {which_run}"

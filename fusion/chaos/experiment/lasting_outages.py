@@ -75,23 +75,23 @@ def _lasting_outages(condition: Condition, run: Run) -> Iterator[LastingOutage]:
 def _failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
     for each in () if run.unrecorded else run.recoveries:
         if each.given_up_s is not None:
-            sentence = f"{each.vm} did not run again, and its failover {each.outcome}"
+            sentence = f"{each.vm} didn't come back, and its failover {each.outcome}"
             yield LastingOutage(each.given_up_s - each.began_s, sentence, (AccountKind.VM, each.vm))
         elif each.outcome in (UNDER_WAY, RUNNING) and not each.has_recovered:
-            yield LastingOutage(lasts_s - each.began_s, f"{each.vm} did not run again")
+            yield LastingOutage(lasts_s - each.began_s, f"{each.vm} didn't come back")
 
 
 def _orders(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
     """Yield all orders if any was not carried out, since the longest is then a lower bound."""
     if undone := next((each for each in run.orders if each.problem), None):
         for each in run.orders:
-            state = each.problem or f"was done, but the order to {undone} {undone.problem}"
-            yield LastingOutage(least_duration_s(each, lasts_s), f"the order to {each} {state}")
+            state = each.problem or f"completed, but the operation '{undone}' {undone.problem}"
+            yield LastingOutage(least_duration_s(each, lasts_s), f"the operation '{each}' {state}")
 
 
 def _before_failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
     for each in run.lost_vms:
-        sentence = f"{each.vm} was down and its failover had not begun"
+        sentence = f"{each.vm} was down and its failover hadn't started"
         yield LastingOutage(lasts_s - each.down_s, sentence)
 
 
@@ -102,12 +102,12 @@ def why_incomplete(condition: Condition, run: Run) -> str:
     if run.unrecorded:
         return run.unrecorded
     lost = () if condition.figure == "given_up" else run.lost_vms
-    reasons = [f"{each.vm} is down and its failover has not begun" for each in lost]
+    reasons = [f"{each.vm} is down and its failover hasn't started" for each in lost]
     if condition.figure == "failovers":
         waiting = (each.vm for each in run.recoveries if each.outcome == UNDER_WAY)
-        reasons += [f"the failover of {vm} has not ended" for vm in waiting]
+        reasons += [f"{vm}'s failover hasn't finished" for vm in waiting]
     if run.looks and run.outcomes.keys().isdisjoint(_OF_FAILOVERS):
-        reasons.append("the VRM did not answer at the end")
+        reasons.append("the VRM wasn't responding at the end")
     return f"{reasons[0]}; {run.advice_on_time}" if reasons else ""
 
 
@@ -134,5 +134,5 @@ def _gaps(run: Run, parties: Iterable[ClientResult | TrafficResult]) -> Iterator
     for each in filter(run.ends_in_gap, parties):
         from_s, to_s = each.gaps[-1]
         vm = each.vm if isinstance(each, ClientResult) else each.receiver
-        sentence = f"{each.name} still had no answer"
+        sentence = f"{each.name} still had no response"
         yield LastingOutage(to_s - from_s, sentence, (AccountKind.VM, vm))

@@ -42,7 +42,7 @@ _REQUEST_COUNTS = frozenset({"availability", "errors", "traffic_availability", "
 
 def late_findings(experiment: Experiment, run: Run, longer: Run) -> Iterator[Finding]:
     """Yield a finding in place of each pass of ``run`` that the ``longer`` run does not confirm."""
-    epilogue = f"in the epilogue of {format_seconds(run.epilogue_s)}"
+    epilogue = f"in the {format_seconds(run.epilogue_s)} epilogue"
     for finding in judge(experiment, NO_CONTROL, run).findings:
         if finding.judgement is not Judgement.PASS:
             continue
@@ -109,7 +109,7 @@ def _doubt_of_hypothesis(hypothesis: Hypothesis, run: Run, longer: Run) -> str:
     if later.judgement is not Judgement.PASS:
         return f"it {_clause_of(later)}"
     if is_tolerating(hypothesis, longer.looks, longer.faults):
-        return "a failure did not end, and may exceed its tolerance"
+        return "it was still failing and may exceed its tolerance"
     return why_copy_ages(hypothesis.condition, longer)
 
 
@@ -144,7 +144,7 @@ def _doubt_of_longer(condition: Condition, longer: Run) -> str:
     # DRS may begin a migration at any time, so no epilogue could wait for the last one.
     later = judge_expectation(condition, NO_CONTROL, without_open_moves(longer))
     if later.judgement is Judgement.FAIL:
-        return f"it broke: {_clause_of(later)}"
+        return f"it failed: {_clause_of(later)}"
     if later.judgement is Judgement.PASS:
         return ""
     return _clause_of(later).removeprefix(f"{UNMEASURED.lower()}: ")
@@ -160,13 +160,13 @@ def _doubt_of_counts(condition: Condition, value: float, run: Run, longer: Run) 
     for before, after in parties:
         has_new_errors = after.counts.failed > before.counts.failed
         if needs_open_ones and before.pending and has_new_errors:
-            return f"the request of {after.name} that was open at the end failed"
+            return f"{after.name}'s request that was pending at the end failed"
         # The outage behind an open request has begun in the run, although no gap shows it there.
         was_waiting = bool(before.pending and after.gaps) and after.gaps[-1][0] < run.lasted_s
         stays_down = (run.ends_in_gap(before) or was_waiting) and longer.ends_in_gap(after)
         has_new_gap = len(after.gaps) > len(before.gaps) and not (was_waiting and stays_down)
         if has_new_gap and longer.ends_in_gap(after):
-            lasting = f"an outage of {after.name} did not end"
+            lasting = f"an outage for {after.name} didn't end"
             return _doubt_of_longer(condition, longer) or lasting
         has_stopped = before.complete and not after.complete
         has_more_harm |= has_new_gap or has_stopped or (has_new_errors and not stays_down)

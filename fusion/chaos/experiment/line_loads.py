@@ -68,7 +68,7 @@ def why_copies_fall_behind(condition: Condition, run: Run) -> str:
     load = min(run.line_loads[-1], mean, key=lambda each: each.change_bps)
     if condition.holds(steady_age_s(load.change_bps, load.line_bps, load.volume_bytes)):
         return ""
-    return f"the copies fall behind, since {describe_load(load.change_bps, load.line_bps)}"
+    return f"replication is falling behind because {describe_load(load.change_bps, load.line_bps)}"
 
 
 def stops_site_copies(fault: ObservedFault) -> bool:
@@ -87,7 +87,7 @@ def _ageing_during_faults(condition: Condition, run: Run) -> Iterator[str]:
     for fault in run.faults:
         aged_s = min(fault.ended_s, until_s) - max(fault.began_s, copied_s)
         if stops_site_copies(fault) and aged_s > _NAMED_SHARE * (until_s - copied_s):
-            of_targets = f" of {some_of(fault.targets)}" if fault.targets else ""
+            of_targets = f" on {some_of(fault.targets)}" if fault.targets else ""
             yield f"the copy aged by {format_span(aged_s)} during the {fault.kind}{of_targets}"
 
 

@@ -62,7 +62,7 @@ def missing_requests(condition: Condition, run: Run) -> str:
         if each.exists and not each.requests and not _has_nothing_to_lose(condition, each)
     ]
     if silent:
-        return f"no request of {format_names(silent, NAMED)} ended during the run"
+        return f"no request from {format_names(silent, NAMED)} completed during the run"
     return _pauses_of(ours) if condition.figure in _NEEDS_ALL_THE_TIME else ""
 
 
@@ -78,12 +78,12 @@ def why_no_run_latency(condition: Condition, run: Run) -> str:
     if condition.holds(math.inf) or without_answer <= _ABOVE_P95 * counts.due:
         return ""
     share = format_share(without_answer / counts.due)
-    return f"{share} of the requests had no answer, which is more than the percentile leaves out"
+    return f"{share} of the requests got no response, more than the percentile excludes"
 
 
 def _pauses_of(parties: Sequence[ClientResult | TrafficResult]) -> str:
     paused = [each.name for each in parties if not each.complete and _is_expected(each)]
-    return f"for a time, {format_names(paused, NAMED)} sent no requests" if paused else ""
+    return f"{format_names(paused, NAMED)} stopped sending requests for a while" if paused else ""
 
 
 def open_requests(condition: Condition, run: Run, value: float) -> str:
@@ -105,7 +105,7 @@ def open_requests(condition: Condition, run: Run, value: float) -> str:
     if condition.comparison.holds(at_worst, condition.bound):
         return ""
     names = format_names([each.name for each in waiting], NAMED)
-    return f"at the end, {names} still waited for an answer; lengthen the duration"
+    return f"the run ended with {names} still waiting for a response; extend the duration"
 
 
 def without_pauses(condition: Condition, run: Run) -> str:
@@ -113,14 +113,14 @@ def without_pauses(condition: Condition, run: Run) -> str:
     pairs = (each for each in parties_of(condition, run) if isinstance(each, TrafficResult))
     senders = [*dict.fromkeys(each.sender for each in pairs if each.exists and each.paused)]
     names = format_names(senders, NAMED)
-    return f", without the time in which {names} sent no requests" if senders else ""
+    return f", excluding the time when {names} sent no requests" if senders else ""
 
 
 def without_errors(condition: Condition, run: Run) -> str:
     """Return a clause on the requests that a latency leaves out, if any."""
     ours = parties_of(condition, run) if condition.figure in OF_LATENCY else ()
     errors = sum(each.counts.due - each.answered for each in ours)
-    return f" for answered requests (unanswered in the run: {errors:,})" if errors else ""
+    return f" for answered requests ({errors:,} unanswered in the run)" if errors else ""
 
 
 def _is_expected(party: ClientResult | TrafficResult) -> bool:
@@ -142,9 +142,9 @@ def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
     ours = [each for each in parties_of(condition, run) if each.exists]
     silent = [each.name for each in ours if not each.answered]
     if silent:
-        return f"no request of {format_names(silent, NAMED)} was answered"
+        return f"no request from {format_names(silent, NAMED)} was answered"
     away = [each.name for each in ours if at_end and run.ends_in_gap(each)]
-    return f"at the end, {format_names(away, NAMED)} still had no answer" if away else ""
+    return f"at the end, {format_names(away, NAMED)} still had no response" if away else ""
 
 
 def is_of_requests(condition: Condition) -> bool:

@@ -43,12 +43,12 @@ def _beginning(hypothesis: Hypothesis, run: Run) -> str:
     """Return the last fault or order before a failure. It need not be the cause."""
     period = failing_period(hypothesis, run)
     changes = [(fault.began_s, f"the {fault.kind}") for fault in run.faults]
-    changes += [(order.at_s, f"the order to {order}") for order in run.orders]
+    changes += [(order.at_s, f"the operation '{order}'") for order in run.orders]
     before = [change for change in changes if period and change[0] <= period[0]]
     if not period or not before:
         return ""
     at_s, what = max(before)
-    return f"it began {format_span(period[0] - at_s)} after {what}"
+    return f"it started {format_span(period[0] - at_s)} after {what}"
 
 
 def _largest(title: str, parts: Iterable[tuple[float, str]]) -> str:
@@ -73,9 +73,9 @@ def _slow_answers(condition: Condition, run: Run) -> str:
     ]
     if not condition.is_upper_limit:
         return ""
-    answers = _largest("slow answers from", slow)
+    answers = _largest("slow responses from", slow)
     faults = [
-        f"the {fault.kind} of {format_names(fault.targets, MOST_NAMES)}"
+        f"the {fault.kind} on {format_names(fault.targets, MOST_NAMES)}"
         for fault in poor_links_behind(condition, run)
     ]
     return f"{answers} during {format_names(faults, MOST_NAMES)}" if faults else answers
@@ -86,14 +86,14 @@ def _lost_writes(condition: Condition, run: Run) -> str:
     ours = [client for client in run.clients if fnmatchcase(client.vm, condition.pattern or "*")]
     lost = [((it.lost_durable if only_durable else it.lost) or 0, it.vm) for it in ours]
     were_on_disk = any(client.lost_durable != 0 for client in ours if client.lost)
-    writes = "writes" if were_on_disk else "writes that were not yet on disk"
-    return _largest(f"{writes} were lost by", lost)
+    writes = "writes" if were_on_disk else "writes not yet on disk"
+    return _largest(f"{writes} were lost on", lost)
 
 
 def _first_alarm(condition: Condition, run: Run) -> str:
     for event in run.events:
         if is_alarm(event.severity, event.kind, condition.pattern):
-            return f"the first alarm came at {format_span(event.at_s)}: {event.message}"
+            return f"the first alarm was raised at {format_span(event.at_s)}: {event.message}"
     return ""
 
 
@@ -127,7 +127,7 @@ def _longest_order(_: Condition, run: Run) -> str:
     if not run.orders or undone:
         return ""  # the finding has the reason
     order = max(run.orders, key=lambda order: least_duration_s(order, run.lasted_s))
-    return "; ".join(filter(None, (f"the longest order was {order}", order.summary)))
+    return "; ".join(filter(None, (f"the longest operation was '{order}'", order.summary)))
 
 
 def _degraded(condition: Condition, run: Run) -> str:
@@ -136,7 +136,7 @@ def _degraded(condition: Condition, run: Run) -> str:
         for service in matching(run.services, condition.pattern)
         for step in service.degraded
     ]
-    return _largest("no answer from", steps)
+    return _largest("no response from", steps)
 
 
 def _site_recovery(_: Condition, run: Run) -> str:

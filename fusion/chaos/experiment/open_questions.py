@@ -20,7 +20,7 @@ ANY_DOWNTIME = Finding(Condition(DOWNTIME, Comparison.AT_MOST, 0.0), Judgement.O
 def what_became_of_vms(run: Run) -> str:
     """Return a clause on the VMs that were down, which every answer has."""
     if run.unrecorded:
-        return f"it is unknown what became of the VMs, since {run.unrecorded}"
+        return f"the VMs' final state is unknown because {run.unrecorded}"
     return format_fates(run.fates, run.switched_off)
 
 
@@ -38,7 +38,7 @@ def observation(run: Run) -> str:
 def why_control_is_unhealthy(control: Run) -> str:
     """Return a sentence if harm came without a fault or an order; else empty."""
     if control.aborted:
-        return f"The run without faults did not end. {control.aborted}"
+        return f"The run without faults didn't finish. {control.aborted}"
     if control.violations:
         return f"An invariant was violated even without faults: {control.violations[0]}"
     outages = [

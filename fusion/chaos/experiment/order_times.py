@@ -32,8 +32,8 @@ def failure_by_obstacle(condition: Condition, orders: Sequence[OperatorRequest])
     if not blocked:
         return None
     first = blocked[0]
-    outcome = format_outcome("not done", condition)
-    sentence = f"{outcome}. The order to {first} {first.problem}."
+    outcome = format_outcome("not completed", condition)
+    sentence = f"{outcome}. The operation '{first}' {first.problem}."
     return Finding(condition, Judgement.FAIL, sentence, None, None)
 
 

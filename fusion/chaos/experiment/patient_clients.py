@@ -26,7 +26,8 @@ def tolerated_waits(vms: Set[str], run: Run) -> str:
         return ""
     wait_s, vm = longest
     return (
-        f"users wait for answers of {vm} that take {format_duration(wait_s)} (clients.time_limit)"
+        f"users wait {format_duration(wait_s)} for responses from {vm} without giving up "
+        "(clients.time_limit)"
     )
 
 

@@ -13,7 +13,7 @@ LATE_S = 0.1
 #: Time for which emulated time may wait for the machine in a run. Clocks of programs go on.
 MOST_WAITED_S = 0.25
 
-NO_REPETITION = "Real programs ran in real time, so this run does not repeat exactly."
+NO_REPETITION = "Real programs ran in real time, so this run isn't exactly repeatable."
 
 _NUMBERS = re.compile(r"[0-9a-f]*[0-9][0-9a-f]*")
 
@@ -71,11 +71,11 @@ class ProgramEvidence:
     def doubt(self) -> str:
         """Sentence on why the programs and the model had different times; empty if they had not."""
         if self.pauses:
-            return "The datacenter was paused, but the clocks of its programs kept running."
+            return "The datacenter was paused, but its programs' clocks kept running."
         if self.waited_s > MOST_WAITED_S:
             return (
-                f"Emulated time waited {self.waited_s:.2f} s for the machine, but the clocks of "
-                "the programs kept running."
+                f"Emulated time waited {self.waited_s:.2f} s for the machine, but the programs' "
+                "clocks kept running."
             )
         return ""
 
@@ -83,8 +83,8 @@ class ProgramEvidence:
         """Yield the sentences that belong beside each verdict."""
         if self.late_s:
             yield (
-                f"The program supervisor was up to {1000 * self.late_s:.0f} ms late with a change, "
-                "so a pause or a crash reached a program that much later."
+                f"The program supervisor lagged by up to {1000 * self.late_s:.0f} ms, so a pause "
+                "or crash reached a program that much later."
             )
         if self.not_applied:
             yield f"Not applied to the programs: {'; '.join(self.not_applied)}."

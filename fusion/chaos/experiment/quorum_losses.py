@@ -30,8 +30,8 @@ class QuorumLosses:
     def __str__(self) -> str:
         lost, reset = self.without_quorum, self.reset
         clauses = (
-            (lost & reset, "loses its quorum and resets", "lose their quorum and reset"),
-            (lost - reset, "loses its quorum", "lose their quorum"),
+            (lost & reset, "loses quorum and resets", "lose quorum and reset"),
+            (lost - reset, "loses quorum", "lose quorum"),
             (reset - lost, "is reset by its watchdog", "are reset by their watchdogs"),
         )
         return "; ".join(

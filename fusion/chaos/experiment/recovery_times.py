@@ -32,7 +32,7 @@ def first_failure(run: Run) -> str:
         outage = run.guest_outages[0]
         first = outage.failures[0]
         return f"{outage.vm} {first.cause.predicate} at {format_seconds(round(first.from_s, 1))}"
-    return next((f"a failover of {each.vm} began" for each in run.recoveries), "")
+    return next((f"a failover of {each.vm} started" for each in run.recoveries), "")
 
 
 def why_no_recovery_time(condition: Condition, run: Run) -> str:
@@ -61,9 +61,9 @@ def left_out_vms(figure: str, run: Run) -> str:
     if returned:
         count = format_count(len(returned), "VM")
         clauses.append(
-            f"{count} that returned without a failover, within {format_longest(returned)}"
+            f"{count} that recovered within {format_longest(returned)} without a failover"
         )
-    return f"this figure leaves out {' and '.join(clauses)}" if clauses else ""
+    return f"this value excludes {' and '.join(clauses)}" if clauses else ""
 
 
 def explain_nothing_to_recover(condition: Condition, run: Run) -> str:
@@ -74,4 +74,4 @@ def explain_nothing_to_recover(condition: Condition, run: Run) -> str:
     sentence = format_outcome("no guest failed", condition)
     if not names:
         return f"{sentence}."
-    return f"{sentence}, but {format_names(names, NAMED)} lost answers all the same."
+    return f"{sentence}, but requests still failed for {format_names(names, NAMED)}."

@@ -48,7 +48,7 @@ _SUBJECTS = {
     Resource.HOST_CPU: "host {} was",
     Resource.ARRAY: "array {} was",
     Resource.POOL: "pool {} was",
-    Resource.HOST_DISKS: "the local storage of host {} was",
+    Resource.HOST_DISKS: "local storage on host {} was",
 }
 
 
@@ -117,7 +117,7 @@ def explain_shortages(finding: Finding, run: Run) -> str:
     shortages = shortages_behind(finding, run)
     clauses = [_describe(each, run) for each in shortages[:_MOST_DESCRIBED]]
     if others := [each.worst.name for each in shortages[_MOST_DESCRIBED:]]:
-        clauses.append(f"also loaded: {some_of(others)}")
+        clauses.append(f"also under load: {some_of(others)}")
     return "; ".join(clauses)
 
 
@@ -129,20 +129,20 @@ def _describe(shortage: Shortage, run: Run) -> str:
     if worst.resource is Resource.CPU_LIMIT:
         return f"{when}, {worst.name} demanded {demand}, but its CPU limit is {capacity}"
     if worst.resource is Resource.DISK_LIMIT:
-        limit = f"the limit of its volume allows {capacity}"
-        return f"{when}, the clients of {worst.name} demanded {demand}, but {limit}"
+        limit = f"its volume is limited to {capacity}"
+        return f"{when}, {worst.name}'s clients demanded {demand}, but {limit}"
     subject = _SUBJECTS[worst.resource].format(worst.name)
     if worst.served < min(worst.demand, _FULL_SHARE * worst.capacity):
         served = _amount(worst, worst.served)
         fault = f" during the {FaultKind.SLOW_HOST}" if is_slowed(shortage, run) else ""
-        supply = f", and got {served} of its {capacity}{fault}"
+        supply = f" and got {served} of its {capacity}{fault}"
     else:
         supply = f" of its {capacity} ({format_percent(worst.demand / worst.capacity)})"
     largest = ", ".join(f"{vm} {_amount(worst, each)}" for vm, each in worst.largest.items())
     state = "overloaded" if worst.is_overload else "busy"
     return (
-        f"{subject} {state} {when}: at {format_seconds(round(shortage.worst_s, 1))}, "
-        f"VMs demanded {demand}{supply}; largest: {largest}"
+        f"{subject} {state} {when}: at {format_seconds(round(shortage.worst_s, 1))}, VMs demanded "
+        f"{demand}{supply}; busiest: {largest}"
     )
 
 
@@ -173,8 +173,8 @@ def unfelt_shortages(passed: Finding, run: Run) -> Iterator[str]:
     starved = {vm for it in unfelt for vm, unmet in it.unmet_total.items() if unmet}
     if names := some_of(sorted(asked & starved)):
         yield (
-            f"{names} lacked CPU, which would delay the answers of a real application. "
-            "To judge that, add an expectation such as ready_share of VMS <= 5%."
+            f"{names} ran short of CPU, which would slow down a real application. To check that, "
+            "add an expectation such as ready_share of VMS <= 5%."
         )
 
 
@@ -188,4 +188,4 @@ def why_ready_is_unproved(condition: Condition, run: Run, value: float) -> str:
     share = unmeasured_s / run.lasted_s
     if condition.holds(value * (1.0 - share) + share):
         return ""
-    return f"for {format_seconds(unmeasured_s)}, the VRM reported no loads"
+    return f"the VRM reported no loads for {format_seconds(unmeasured_s)}"

@@ -96,9 +96,9 @@ def _overload(
     whose = "its" if len(survivors) == 1 else "their"
     yield (
         f"To carry the load of {group.text}, {some_of(survivors)} would need "
-        f"{format_percent(load[worst])} of {whose} processors ({format_mhz(needed_mhz[worst])} of "
-        f"{format_mhz(left_mhz[worst])}). The model moves no load between VMs; a real service "
-        f"would be overloaded for {format_seconds(overloaded_s)}."
+        f"{format_percent(load[worst])} of {whose} CPU ({format_mhz(needed_mhz[worst])} of "
+        f"{format_mhz(left_mhz[worst])}). The model doesn't shift load between VMs; a real "
+        f"service would be overloaded for {format_seconds(overloaded_s)}."
     )
 
 

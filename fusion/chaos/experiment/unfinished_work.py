@@ -56,7 +56,7 @@ def why_copy_ages(condition: Condition, run: Run) -> str:
     copied_s = max((look.at_s - look.values[condition.figure] for look in measured), default=0.0)
     for fault in run.faults:
         if fault.to_the_end and copied_s <= fault.began_s:
-            return f"a group has had no new copy since the fault {fault.name} began"
+            return f"a group hasn't been copied since the fault {fault.name} started"
     return why_copies_fall_behind(condition, run)
 
 
@@ -74,7 +74,7 @@ def _ended_in_failover(migration: ObservedMigration, run: Run) -> bool:
 
 
 def _of_migrations(unended: list[ObservedMigration]) -> str:
-    return f"no end of the migration of {unended[0].vm} was reported" if unended else ""
+    return f"{unended[0].vm}'s migration was never reported as finished" if unended else ""
 
 
 def _of_count(condition: Condition, run: Run, unended: list[ObservedMigration]) -> str:
@@ -92,4 +92,4 @@ def _open_orders(run: Run) -> list[OperatorRequest]:
 
 
 def _of_orders(unended: list[OperatorRequest]) -> str:
-    return f"the order to {unended[0]} has not ended" if unended else ""
+    return f"the operation '{unended[0]}' hasn't finished" if unended else ""

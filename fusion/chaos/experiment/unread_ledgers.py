@@ -25,14 +25,14 @@ def unread_ledgers(condition: Condition, run: Run) -> str:
     counted = [it for it in matching if it.acknowledged and (it.durable or not only_durable)]
     if matching and not counted:
         how = "as on disk " if only_durable else ""
-        return f"nothing was acknowledged {how}that could be lost"
+        return f"no writes were acknowledged {how}at all, so none could be lost"
     unread = [client for client in counted if client.lost is None]
     if not unread:
         return ""
     vms = {client.vm for client in unread}
     place = "disk" if all(client.durable for client in unread) else "disk or memory"
     has_others = any(client.vm not in vms for client in counted)
-    advice = "; ask about the other VMs with 'of'" if has_others else ""
+    advice = "; select the other VMs with 'of'" if has_others else ""
     if _leave_replicas(vms, run):
         advice = f"; {REPLICATION}"
     return (

@@ -72,7 +72,7 @@ def judge(
 
 
 def _undecided(finding: Finding) -> Finding:
-    sentence = "Could not be decided, since the faults were not those of the experiment."
+    sentence = "Could not be decided because the actual faults differed from the experiment's."
     return replace(finding, judgement=INCONCLUSIVE, sentence=sentence)
 
 
@@ -99,7 +99,7 @@ def _with_close_calls(finding: Finding, experiment: Experiment, run: Run) -> Fin
 def explain_too_many_looks(experiment: Experiment) -> str:
     """Return a clause on an experiment that cannot store all of its measurements."""
     least = format_duration(math.ceil(experiment.duration_s / MOST_LOOKS))
-    return f"an exact run has too many measurements for this duration; write look: {least} or more"
+    return f"an exact run of this duration needs too many samples; set look: {least} or more"
 
 
 def meets_abort_condition(condition: Condition, look: Measurement) -> bool:
@@ -152,7 +152,7 @@ def _disturbance(control: Run, run: Run) -> str:
         if each.programs is not None and each.programs.doubt:
             return each.programs.doubt
     if stalls := (*run.stalls, *control.stalls):
-        return f"A machine was overloaded or cut off: {stalls[0]}, although no fault caused it."
+        return f"A machine was overloaded or cut off, and not by a fault: {stalls[0]}."
     return ""
 
 
@@ -203,8 +203,8 @@ def _undone_orders(orders: Sequence[OperatorRequest]) -> str:
     if not undone:
         return ""
     first, others = undone[0], len(undone) - 1
-    more = f" ({others} more {'was' if others == 1 else 'were'} not carried out.)"
-    return f"The order to {first} {first.problem}.{more if others else ''}"
+    more = f" ({others} more didn't complete.)"
+    return f"The operation '{first}' {first.problem}.{more if others else ''}"
 
 
 def _unmeasured_abort(experiment: Experiment, run: Run) -> str:
@@ -218,7 +218,7 @@ def explain_unapplied(faults: Sequence[ObservedFault]) -> str:
     """Return a sentence on the first of ``faults`` that missed a target; empty if none did."""
     for fault in faults:
         if not fault.observed or fault.missed:
-            at = f" at {format_names(fault.missed, NAMED)}" if fault.observed else ""
+            at = f" on {format_names(fault.missed, NAMED)}" if fault.observed else ""
             why = f": {fault.unseen}" if fault.unseen else ""
             return f"The fault {fault.name} had no visible effect{at}{why}."
     return ""
@@ -227,5 +227,5 @@ def explain_unapplied(faults: Sequence[ObservedFault]) -> str:
 def explain_waits(run: Run) -> str:
     """Return a sentence on how long the time of a live run stood still; empty if it did not."""
     waits = format_waits(run.waited_s)
-    effect = "" if run.programs else "; that does not change the verdict"
+    effect = "" if run.programs else "; this doesn't affect the verdict"
     return waits and f"Emulated time waited {waits}{effect}."

@@ -146,7 +146,7 @@ class _Drawing:
             now_s = ends_s
         raise InvalidInput(
             f"faults.{kind}: more than {MOST_PER_TARGET} in {self._end_s:g} s on {target} alone; "
-            "make them less frequent, or the run shorter"
+            "make them less frequent or shorten the run"
         )
 
     def _ends(

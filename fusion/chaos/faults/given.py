@@ -21,7 +21,7 @@ def kind_of(given: object, place: str, of_rack: str = "its hosts") -> FaultKind:
         return FaultKind(given.replace("-", "_") if isinstance(given, str) else "")
     except ValueError:
         hint = kind_hint(str(given), of_rack)
-        raise InvalidInput(f"{place}: {given!r} is not a kind of fault; {hint}") from None
+        raise InvalidInput(f"{place}: {given!r} is not a fault kind; {hint}") from None
 
 
 def parameters(
@@ -40,8 +40,8 @@ def parameters(
         if value is None:
             continue
         if name not in known:
-            remedy = f"it takes {', '.join(map(named, known))}" if known else "leave it out"
-            raise InvalidInput(f"{kind} has no {named(name)}; {remedy}")
+            remedy = f"it accepts {', '.join(map(named, known))}" if known else "remove it"
+            raise InvalidInput(f"{kind} doesn't accept {named(name)}; {remedy}")
         if name in keys:
             values[keys[name].field] = _parsed(keys[name], value, named)
         else:
@@ -52,7 +52,7 @@ def parameters(
     for key in spec.keys:
         if key.default is None and key.field not in values:
             option = named(key.name)
-            raise InvalidInput(f"{kind}: write {option}, for example {option} {key.example}")
+            raise InvalidInput(f"{kind} needs {option}; for example, {option} {key.example}")
     found = spec.parameters(**values)
     problem = find_problem(found)
     if problem is not None:
@@ -76,7 +76,7 @@ def _check_links(values: dict[str, Any], named: Callable[[str], str]) -> None:
     for plane in values.get("planes", ()):
         if plane not in PLANES:
             raise InvalidInput(
-                f"{named('planes')}: {plane!r} is not a plane; there are {', '.join(PLANES)}"
+                f"{named('planes')}: {plane!r} is not a plane; use one of {', '.join(PLANES)}"
             )
     if "direction" in values:
         if values["direction"] not in list(Direction):

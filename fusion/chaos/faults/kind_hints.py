@@ -12,10 +12,10 @@ from difflib import get_close_matches
 from fusion.base.not_modelled import not_modelled
 from fusion.chaos.faults.kinds import FaultKind
 
-CUT_FROM_STORAGE = "to cut a host off from its storage, write partition with planes: storage"
+CUT_FROM_STORAGE = "to cut a host off from its storage, use partition with planes: storage"
 _PLANNED_WORK = (
-    "planned work is an order, and its end is another one, such as orders: "
-    "[{at: 30s, enter_maintenance: HOST}, {at: 8m, exit_maintenance: HOST}]"
+    "planned work takes one operation to start it and one to end it, such as orders: [{at: 30s, "
+    "enter_maintenance: HOST}, {at: 8m, exit_maintenance: HOST}]"
 )
 
 _PLACES = {"rack", "room", "zone"}
@@ -55,17 +55,17 @@ def kind_hint(written: str, of_rack: str) -> str:
     if lacking := not_modelled(written):
         return lacking
     if _PLACES.intersection(words):
-        return f"for a whole rack, write host_crash with {of_rack}"
+        return f"for a whole rack, use host_crash with {of_rack}"
     if advice := order_hint(written):
         return advice
     if _DISKS.intersection(words):
-        return "single disks are not modelled; disk_loss destroys all disks of a host"
+        return "single disks are not modelled; disk_loss destroys all of a host's disks"
     if _SLOW.intersection(words) and _STORAGE.intersection(words):
-        return "for slow storage, write slow_link with its array as the target, and latency: 200ms"
+        return "for slow storage, use slow_link with the array as the target and latency: 200ms"
     if _STORAGE.intersection(words) and _CUT.search(" ".join(words)):
         return CUT_FROM_STORAGE
     if _STORAGE_PATH.search(" ".join(words)):
-        return "for paths to storage, write slow_link, lossy_link or partition with planes: storage"
+        return "for storage paths, use slow_link, lossy_link or partition with planes: storage"
     if not {"host", "node"}.intersection(words):
         words = ["guest" if word in _GUESTS else word for word in words]  # vm is too close to vrm
     kinds = [kind.value for kind in FaultKind]
@@ -76,7 +76,7 @@ def kind_hint(written: str, of_rack: str) -> str:
     if len(meant) == 1:
         return f"did you mean {meant[0]}?"
     if not meant:
-        return f"write one of {', '.join(kinds)}; 'fusion docs faults' explains them"
+        return f"use one of {', '.join(kinds)}; see 'fusion docs faults'"
     cut = f" Or, {CUT_FROM_STORAGE}" if FaultKind.ARRAY_CRASH in meant else ""
     return f"did you mean {' or '.join(_with_effect(FaultKind(each)) for each in meant)}?{cut}"
 
@@ -89,7 +89,9 @@ def order_hint(written: str) -> str:
     if _PLANNED.intersection(words):
         return _PLANNED_WORK
     if "failover" in words and {"site", "dr"}.intersection(words):
-        return "that is an order for one of the site_groups, such as orders: [{fail_over: GROUP}]"
+        return (
+            "that is an operation on one of the site_groups, such as orders: [{fail_over: GROUP}]"
+        )
     return ""
 
 

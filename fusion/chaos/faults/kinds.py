@@ -294,8 +294,8 @@ class FaultSpec:
 
 #: Details of the faults that stop the whole VRM.
 _VRM_DETAILS = (
-    "With `vrm.needed_for_ha: false` and no standby, only management is down: changes are refused, "
-    "while HA and reads go on. See `fusion docs management`."
+    "With `vrm.needed_for_ha: false` and no standby, only management is down: changes are "
+    "refused, but HA and reads keep working. See `fusion docs management`."
 )
 
 
@@ -319,15 +319,15 @@ class FaultKind(StrEnum):
         FaultSpec(
             mode=FailureMode.POWER_LOSS,
             words=ConsoleWords(
-                choice="Loses its power",
-                consequence="its VMs stop at once",
+                choice="Loses power",
+                consequence="its VMs stop immediately",
                 state="without power",
-                event="lost its power",
+                event="lost power",
             ),
-            effect="a host loses power with all its VMs, and is switched on again when the fault "
-            "is healed",
-            details="Power control does not record it as off. In a live datacenter, the "
-            "process of the host is killed, and the launcher detects that.",
+            effect="a host loses power along with all its VMs, and is powered on again when the "
+            "fault is healed",
+            details="Power control doesn't record it as off. In a live datacenter, the host's "
+            "process is killed, and the launcher detects that.",
             stops_target=True,
             stops_vms=True,
             by_rack=True,
@@ -340,12 +340,11 @@ class FaultKind(StrEnum):
             extent=Extent.PROCESS,
             words=ConsoleWords(
                 choice="Hangs",
-                consequence="continues later, with its state intact",
+                consequence="resumes later with its state intact",
                 state="hangs",
                 event="hung",
             ),
-            effect="a host hangs, and continues with everything that was queued when the fault "
-            "is healed",
+            effect="a host hangs, and works through everything queued once the fault is healed",
             details="Hosts that share a process hang together.",
             stops_target=True,
             stops_vms=True,
@@ -356,15 +355,15 @@ class FaultKind(StrEnum):
         FaultSpec(
             mode=FailureMode.POWER_LOSS,
             words=ConsoleWords(
-                choice="Is switched off",
-                consequence="by power control; its VMs stop at once",
-                state="switched off",
-                event="was switched off",
+                choice="Is powered off",
+                consequence="by power control; its VMs stop immediately",
+                state="powered off",
+                event="was powered off",
             ),
-            effect="power control switches a host off, and on again when the fault is healed",
-            details="Power control (the BMC of the host) records the host as off. The VRM is not "
-            "notified, so it sees the same as in `host_crash`. In a simulation, both kinds are "
-            "the same.",
+            effect="power control turns a host off, and back on when the fault is healed",
+            details="Power control (the host's BMC) records the host as off. The VRM isn't "
+            "notified, so to the VRM this looks like `host_crash`. In a simulation, the two kinds "
+            "are identical.",
             stops_target=True,
             stops_vms=True,
             in_plans=False,
@@ -376,13 +375,13 @@ class FaultKind(StrEnum):
             mode=FailureMode.POWER_LOSS,
             words=ConsoleWords(
                 choice="Restarts",
-                consequence="power off and on",
+                consequence="a power cycle",
                 state="restarts",
                 event="was rebooted",
             ),
-            effect="a host loses power with all its VMs, and boots again at once",
-            details="Power control switches the host off and on in one request, so the fault "
-            "needs no healing.",
+            effect="a host loses power along with all its VMs, and immediately boots again",
+            details="Power control power-cycles the host in one request, so there is nothing to "
+            "heal.",
             has_duration=False,
             stops_target=True,
             stops_vms=True,
@@ -395,12 +394,12 @@ class FaultKind(StrEnum):
             model_only=True,
             mechanism=FaultMechanism.HOST,
             words=ConsoleWords(
-                choice="Runs slower",
+                choice="Slows down",
                 consequence="its VMs share what is left",
                 state="slowed down",
             ),
-            effect="a host loses `percent` of the CPU capacity for its VMs",
-            details="Several faults of one host add up.",
+            effect="a host loses `percent` of the CPU capacity available to its VMs",
+            details="Several faults on the same host add up.",
             parameters=StolenCpu,
             outlasts_stops=True,
             example={"percent": 50},
@@ -413,14 +412,14 @@ class FaultKind(StrEnum):
             model_only=True,
             mechanism=FaultMechanism.HOST,
             words=ConsoleWords(
-                choice="Has a wrong clock",
-                consequence="ahead, or behind",
-                state="has a wrong clock",
+                choice="Has clock skew",
+                consequence="its clock is ahead or behind",
+                state="clock skewed",
             ),
-            effect="the clock of a host is ahead or behind by `offset`",
-            details="The VRM receives the event `host.clock`, and events of the host have the "
-            "wrong time. No timer is affected, because leases, time limits and heartbeats use a "
-            "steady clock.",
+            effect="a host's clock is ahead or behind by `offset`",
+            details="The VRM receives a `host.clock` event, and the host's events have the wrong "
+            "time. Timers aren't affected, because leases, timeouts and heartbeats use a "
+            "monotonic clock.",
             parameters=ClockOffset,
             outlasts_stops=True,
             example={"offset": "-30s"},
@@ -433,13 +432,13 @@ class FaultKind(StrEnum):
             extent=Extent.MACHINE,
             words=ConsoleWords(
                 choice="Loses its machine",
-                consequence="with all hosts that run there",
+                consequence="along with all hosts running on it",
                 state="lost its machine",
             ),
-            effect="the machine that emulates a host is lost, with all hosts on it",
-            details="A live datacenter loses a Ray node, and needs several. A simulated "
-            "experiment loses the process of the host, which has several hosts if "
-            "`hosts_per_process` is more than one.",
+            effect="the machine that emulates a host is lost, along with all hosts on it",
+            details="A live datacenter loses a Ray node, so it needs more than one. A simulated "
+            "experiment loses the host's process, which runs several hosts if `hosts_per_process` "
+            "is greater than 1.",
             stops_target=True,
             stops_vms=True,
             in_plans=False,
@@ -451,10 +450,10 @@ class FaultKind(StrEnum):
             mode=FailureMode.CRASH,
             words=ConsoleWords(
                 choice="Crashes",
-                consequence="VMs keep running; operators can change nothing until it is back",
+                consequence="VMs keep running; operators can't make changes until it is back",
                 state="crashed",
             ),
-            effect="the VRM crashes, and is started again when the fault is healed",
+            effect="the VRM crashes, and is restarted when the fault is healed",
             details=_VRM_DETAILS,
             targets=(PartyRole.VRM,),
             stops_target=True,
@@ -469,8 +468,8 @@ class FaultKind(StrEnum):
                 consequence="its VMs cannot write",
                 state="crashed",
             ),
-            effect="a storage array crashes, and returns with all its data when the "
-            "fault is healed",
+            effect="a storage array crashes, and comes back with all its data when the fault is "
+            "healed",
             targets=(PartyRole.ARRAY,),
             stops_target=True,
         ),
@@ -482,11 +481,11 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.LINK,
             words=ConsoleWords(
                 choice="Is cut off",
-                consequence="is unreachable; a host that needs a quorum may reset",
+                consequence="becomes unreachable; a host that needs quorum may reset",
                 state="cut off",
             ),
-            effect="links are cut, so that no message arrives",
-            details="With `vrm.needed_for_ha: false`, a partition of the VRM from all hosts only "
+            effect="links are cut, so no messages get through",
+            details="With `vrm.needed_for_ha: false`, partitioning the VRM from all hosts only "
             "takes management down.",
             targets=ENDS,
             parameters=LinkCut,
@@ -502,7 +501,7 @@ class FaultKind(StrEnum):
                 consequence="every message takes longer",
                 state="has slow links",
             ),
-            effect="messages are delayed by `latency`, plus a random time with the mean `jitter`",
+            effect="messages are delayed by `latency`, plus a random delay that averages `jitter`",
             targets=ENDS,
             parameters=LinkImpairment,
             plan_keys=("latency_s", "jitter_s"),
@@ -517,11 +516,11 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.LINK,
             words=ConsoleWords(
                 choice="Loses messages",
-                consequence="or gets them twice",
-                state="loses messages",
+                consequence="or receives duplicates",
+                state="losing messages",
             ),
-            effect="a `loss` below 10 % delays calls; from there on, that share of them never "
-            "arrives. The share `duplication` arrives twice",
+            effect="a `loss` below 10 % delays calls; at 10 % or more, that share of calls never "
+            "arrives. `duplication` is the share that arrives twice",
             targets=ENDS,
             parameters=LinkImpairment,
             plan_keys=("loss", "duplication"),
@@ -535,12 +534,12 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.GUEST,
             words=ConsoleWords(
                 choice="Crashes",
-                consequence="its host responds as on_guest_fault says",
+                consequence="its host reacts according to on_guest_fault",
                 state="crashed",
             ),
-            effect="the guest of a VM crashes",
-            details="The host boots the guest again, which takes the `boot` time of the VM, "
-            "unless `on_guest_fault` sets another response.",
+            effect="a VM's guest crashes",
+            details="The host reboots the guest, which takes the VM's `boot` time, unless "
+            "`on_guest_fault` sets another response.",
             targets=(PartyRole.VM,),
             has_duration=False,
             stops_vms=True,
@@ -554,10 +553,10 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.GUEST,
             words=ConsoleWords(
                 choice="Has a CPU load burst",
-                consequence="up to all that it has",
+                consequence="up to 100 % of its vCPUs",
                 state="under load",
             ),
-            effect="the CPU demand of a VM rises by `percent` of its vCPUs × MHz, to 100 % at most",
+            effect="a VM's CPU demand rises by `percent` of its vCPUs × MHz, up to 100 %",
             targets=(PartyRole.VM,),
             parameters=ExtraLoad,
             example={"percent": 60},
@@ -569,7 +568,7 @@ class FaultKind(StrEnum):
             mode=FailureMode.HANG,
             words=ConsoleWords(
                 choice="Hangs",
-                consequence="VMs keep running; operators can change nothing until it is back",
+                consequence="VMs keep running; operators can't make changes until it is back",
                 state="hangs",
             ),
             effect="the VRM hangs until the fault is healed",
@@ -587,9 +586,9 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Has less bandwidth",
                 consequence="messages share what is left",
-                state="has less bandwidth",
+                state="bandwidth limited",
             ),
-            effect="links are limited to `bandwidth`, which their messages share",
+            effect="links are limited to `bandwidth`, shared by all their messages",
             details="The limit applies to each direction of each link, on each plane.",
             targets=ENDS,
             parameters=BandwidthLimit,
@@ -602,11 +601,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.DEGRADED_NETWORK,
             mechanism=FaultMechanism.LINK,
             words=ConsoleWords(
-                choice="Is cut off again and again",
-                consequence="links fail and return in turns",
-                state="cut off in turns",
+                choice="Has flapping links",
+                consequence="its links keep going down and up",
+                state="flapping",
             ),
-            effect="links are cut for the time `down` and work for the time `up`, in turns",
+            effect="links alternate between being cut for `down` and working for `up`",
             targets=ENDS,
             parameters=LinkFlapping,
             example={"down": "2s", "up": "4s"},
@@ -618,11 +617,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.HANG,
             words=ConsoleWords(
                 choice="Hangs",
-                consequence="its VMs cannot write for that time",
+                consequence="its VMs cannot write until it resumes",
                 state="hangs",
             ),
-            effect="a storage array hangs, and continues with everything that was queued when "
-            "the fault is healed",
+            effect="a storage array hangs, and works through everything queued once the fault is "
+            "healed",
             targets=(PartyRole.ARRAY,),
             stops_target=True,
         ),
@@ -633,11 +632,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.CRASH,
             words=ConsoleWords(
                 choice="Crashes",
-                consequence="clients get no answers",
+                consequence="clients get no responses",
                 state="crashed",
             ),
-            effect="the gateway crashes with all clients, and is started again when the "
-            "fault is healed",
+            effect="the gateway crashes along with all clients, and is restarted when the fault "
+            "is healed",
             targets=(PartyRole.GATEWAY,),
             stops_target=True,
             in_plans=False,
@@ -649,10 +648,10 @@ class FaultKind(StrEnum):
             mode=FailureMode.HANG,
             words=ConsoleWords(
                 choice="Hangs",
-                consequence="clients get no answers",
+                consequence="clients get no responses",
                 state="hangs",
             ),
-            effect="the gateway hangs with all clients until the fault is healed",
+            effect="the gateway and all clients hang until the fault is healed",
             targets=(PartyRole.GATEWAY,),
             stops_target=True,
             in_plans=False,
@@ -664,13 +663,13 @@ class FaultKind(StrEnum):
             mode=FailureMode.NO_SPACE,
             mechanism=FaultMechanism.DATASTORE,
             words=ConsoleWords(
-                choice="Is full",
-                consequence="VMs cannot write more there",
+                choice="Fills up",
+                consequence="VMs cannot write any more data to it",
                 state="filled",
             ),
             effect="a datastore is filled to `percent` of its capacity",
-            details="Once it is full, each running VM with a thin volume, a snapshot or a linked "
-            "clone on it is frozen until there is space. New thick volumes are refused; thin "
+            details="Once it is full, every running VM with a thin volume, snapshot or linked "
+            "clone on it is frozen until there is free space. New thick volumes are refused; thin "
             "volumes can still be created.",
             targets=(PartyRole.DATASTORE,),
             parameters=DatastoreFill,
@@ -684,9 +683,9 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Writes heavily to memory",
                 consequence="migrations take longer",
-                state="writes heavily to memory",
+                state="writing heavily to memory",
             ),
-            effect="a guest writes to its memory faster by `rate`",
+            effect="a guest's memory write rate rises by `rate`",
             details="The writes are spread evenly over the memory that the guest uses, and keep "
             "its migrations from converging. The guest writes less when it gets less CPU time.",
             targets=(PartyRole.VM,),
@@ -704,7 +703,7 @@ class FaultKind(StrEnum):
                 consequence="another uplink takes over, if there is one",
                 state="down",
             ),
-            effect="an uplink (a network card) of a host fails",
+            effect="one of a host's uplinks (NICs) fails",
             targets=(PartyRole.UPLINK,),
             needs_switch=True,
         ),
@@ -715,11 +714,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.DEGRADED_NETWORK,
             mechanism=FaultMechanism.UPLINK,
             words=ConsoleWords(
-                choice="Fails again and again",
-                consequence="and works in turns",
-                state="fails in turns",
+                choice="Flaps",
+                consequence="keeps going down and up",
+                state="flapping",
             ),
-            effect="an uplink fails for the time `down` and works for the time `up`, in turns",
+            effect="an uplink alternates between failing for `down` and working for `up`",
             targets=(PartyRole.UPLINK,),
             parameters=UplinkFlapping,
             example={"down": "2s", "up": "4s"},
@@ -750,10 +749,10 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.UPLINK,
             words=ConsoleWords(
                 choice="Fails",
-                consequence="with all uplinks that lead there",
+                consequence="along with all uplinks connected to it",
                 state="down",
             ),
-            effect="a physical switch fails, and with it all uplinks that lead to it",
+            effect="a physical switch fails, along with all uplinks connected to it",
             targets=(PartyRole.PHYSICAL_SWITCH,),
             needs_switch=True,
         ),
@@ -765,10 +764,11 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.UPLINK,
             words=ConsoleWords(
                 choice="Connects VMs late",
-                consequence="those that start or arrive there",
-                state="connects VMs late",
+                consequence="affects VMs that start or arrive on it",
+                state="connecting VMs late",
             ),
-            effect="the ports of VMs that start or arrive on a host work only after `delay`",
+            effect="when VMs start or arrive on a host, their ports don't work until `delay` has "
+            "passed",
             parameters=LateActivation,
             example={"delay": "5s"},
             needs_switch=True,
@@ -780,11 +780,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.WRONG_SETTING,
             mechanism=FaultMechanism.PORT,
             words=ConsoleWords(
-                choice="Is not reachable",
+                choice="Becomes unreachable",
                 consequence="its port was closed by mistake",
                 state="port closed",
             ),
-            effect="an operator closes the ports of a VM by mistake",
+            effect="an operator closes a VM's ports by mistake",
             targets=(PartyRole.VM,),
             needs_switch=True,
         ),
@@ -795,11 +795,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.WRONG_SETTING,
             mechanism=FaultMechanism.PORT,
             words=ConsoleWords(
-                choice="Has a wrong VLAN",
-                consequence="it was mistyped",
-                state="in a wrong VLAN",
+                choice="Gets the wrong VLAN",
+                consequence="the VLAN ID was mistyped",
+                state="in the wrong VLAN",
             ),
-            effect="an operator puts the ports of a VM in the wrong VLAN, `vlan`",
+            effect="an operator puts a VM's ports in the wrong VLAN, `vlan`",
             targets=(PartyRole.VM,),
             parameters=WrongVlan,
             needs_switch=True,
@@ -812,10 +812,10 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.PORT,
             words=ConsoleWords(
                 choice="Refuses its clients",
-                consequence="by a rule at its port",
-                state="refuses clients",
+                consequence="a rule on its port blocks them",
+                state="refusing clients",
             ),
-            effect="a wrong security rule at the ports of a VM refuses its clients",
+            effect="an incorrect security rule on a VM's ports blocks its clients",
             targets=(PartyRole.VM,),
             needs_switch=True,
         ),
@@ -829,7 +829,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Floods the network",
                 consequence="others share what is left of the link",
-                state="floods the network",
+                state="flooding the network",
             ),
             effect="a guest sends extra traffic to clients, at `rate`",
             targets=(PartyRole.VM,),
@@ -846,13 +846,13 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.GUEST,
             words=ConsoleWords(
                 choice="Hangs",
-                consequence="its host notices that after 30 s",
+                consequence="its host detects this after 30 s",
                 state="hangs",
             ),
-            effect="the guest of a VM hangs",
-            details="The host detects that after 30 s, and responds as to `guest_crash`. With a "
-            "duration, the guest continues after that time, like a VM that a backup has stunned, "
-            "unless it was rebooted or stopped meanwhile.",
+            effect="a VM's guest hangs",
+            details="The host detects the hang after 30 s, and reacts as it does to "
+            "`guest_crash`. With a duration, the guest resumes after that time, like a VM stunned "
+            "by a backup, unless it has been rebooted or stopped by then.",
             targets=(PartyRole.VM,),
             has_duration=False,
             can_be_timed=True,
@@ -865,11 +865,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.CRASH,
             words=ConsoleWords(
                 choice="Crashes",
-                consequence="the other node of the VRM continues",
+                consequence="the other VRM node keeps running",
                 state="crashed",
             ),
-            effect="the active or the standby node of the VRM crashes, and is started again when "
-            "the fault is healed",
+            effect="the active or standby VRM node crashes, and is restarted when the fault is "
+            "healed",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -880,10 +880,10 @@ class FaultKind(StrEnum):
             mode=FailureMode.HANG,
             words=ConsoleWords(
                 choice="Hangs",
-                consequence="the other node of the VRM continues",
+                consequence="the other VRM node keeps running",
                 state="hangs",
             ),
-            effect="the active or the standby node of the VRM hangs until the fault is healed",
+            effect="the active or standby VRM node hangs until the fault is healed",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -894,12 +894,12 @@ class FaultKind(StrEnum):
             mode=FailureMode.MACHINE_LOSS,
             words=ConsoleWords(
                 choice="Loses its machine",
-                consequence="the other node of the VRM continues",
+                consequence="the other VRM node keeps running",
                 state="lost its machine",
             ),
-            effect="a node of the VRM loses its machine, and gets one with an empty disk when "
-            "the fault is healed",
-            details="A node that has the only complete copy of the records keeps its disk.",
+            effect="a VRM node loses its machine, and gets a new one with an empty disk when the "
+            "fault is healed",
+            details="If the node has the only complete copy of the records, it keeps its disk.",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -911,13 +911,13 @@ class FaultKind(StrEnum):
             extent=Extent.SITE,
             mechanism=FaultMechanism.SITE,
             words=ConsoleWords(
-                choice="Loses its power",
-                consequence="with all hosts, arrays and the VRM",
+                choice="Loses power",
+                consequence="including all hosts, arrays and the VRM",
                 state="without power",
             ),
-            effect="a power cut: the whole site loses power, with its hosts, arrays and VRM",
-            details="The site boots with all its data when the fault is healed. With one site, the "
-            "target can be left out.",
+            effect="a power cut: the whole site loses power, including its hosts, arrays and VRM",
+            details="The site boots with all its data when the fault is healed. If there is only "
+            "one site, you can omit the target.",
             targets=(PartyRole.SITE,),
             stops_target=True,
             stops_vms=True,
@@ -930,11 +930,11 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.SITE,
             words=ConsoleWords(
                 choice="Is cut off from the other site",
-                consequence="copies wait",
+                consequence="replication is held up",
                 state="cut off",
             ),
             effect="the link between the two sites is cut",
-            details="Clients and operators still reach both sites.",
+            details="Clients and operators can still reach both sites.",
             targets=(PartyRole.SITE,),
         ),
     )
@@ -944,11 +944,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.CRASH,
             words=ConsoleWords(
                 choice="Crashes",
-                consequence="the other node of the array continues",
+                consequence="the other array node keeps running",
                 state="crashed",
             ),
-            effect="the active or the standby node of an array crashes, and is started again "
-            "when the fault is healed",
+            effect="an array's active or standby node crashes, and is restarted when the fault is "
+            "healed",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -959,10 +959,10 @@ class FaultKind(StrEnum):
             mode=FailureMode.HANG,
             words=ConsoleWords(
                 choice="Hangs",
-                consequence="the other node of the array continues",
+                consequence="the other array node keeps running",
                 state="hangs",
             ),
-            effect="the active or the standby node of an array hangs until the fault is healed",
+            effect="an array's active or standby node hangs until the fault is healed",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -973,12 +973,12 @@ class FaultKind(StrEnum):
             mode=FailureMode.MACHINE_LOSS,
             words=ConsoleWords(
                 choice="Loses its machine",
-                consequence="the other node of the array continues",
+                consequence="the other array node keeps running",
                 state="lost its machine",
             ),
-            effect="a node of an array loses its machine, and gets one with an empty disk when "
+            effect="an array node loses its machine, and gets a new one with an empty disk when "
             "the fault is healed",
-            details="A node that has the only complete copy of the data keeps its disk.",
+            details="If the node has the only complete copy of the data, it keeps its disk.",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -989,11 +989,11 @@ class FaultKind(StrEnum):
             mode=FailureMode.WRONG_SETTING,
             mechanism=FaultMechanism.HOST,
             words=ConsoleWords(
-                choice="Forgets the limits of volumes",
+                choice="Loses its volume limits",
                 consequence="until the VRM restores them",
                 state="lost its limits",
             ),
-            effect="a host forgets the load limits of all volumes, until the VRM restores them",
+            effect="a host loses the load limits for all volumes until the VRM restores them",
             has_duration=False,
         ),
     )
@@ -1004,14 +1004,14 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.DATASTORE,
             words=ConsoleWords(
                 choice="Loses its disks",
-                consequence="volumes without another copy are lost for good",
+                consequence="volumes without another copy are permanently lost",
                 state="lost its disks",
             ),
-            effect="all disks of a host are destroyed, and it has empty ones when the "
-            "fault is healed",
-            details="The host keeps running, or stays down. Its local volumes are lost for good, "
-            "and so are those of a pool that have no other current copy. Random faults have it "
-            "only if the file names it. See `fusion docs pools`.",
+            effect="all of a host's disks are destroyed, and are replaced with empty ones when "
+            "the fault is healed",
+            details="The host keeps running, or stays off if it was off. Its local volumes are "
+            "permanently lost, as are pool volumes with no other up-to-date copy. Random faults "
+            "include this kind only if the file names it. See `fusion docs pools`.",
             outlasts_stops=True,
         ),
     )

@@ -19,7 +19,7 @@ _VRM = PartyRole.VRM.value
 #: Clauses on why management is down, by the way in which the VRM fails.
 _REASONS = {
     FailureMode.CRASH: "the VRM has crashed",
-    FailureMode.HANG: "the VRM hangs",
+    FailureMode.HANG: "the VRM is hung",
     FailureMode.DISCONNECTION: "the VRM is cut off from its hosts",
 }
 

@@ -55,7 +55,7 @@ def _vlan(written: object) -> float:
     if isinstance(written, str) and written.isascii() and written.isdigit():
         written = int(written)
     if isinstance(written, bool) or not isinstance(written, int) or not 0 <= written <= LAST_VLAN:
-        raise InvalidInput(f"{written!r} is not a VLAN; write a number from 0 to {LAST_VLAN}")
+        raise InvalidInput(f"{written!r} is not a VLAN; must be a number from 0 to {LAST_VLAN}")
     return float(written)
 
 
@@ -64,18 +64,18 @@ PERIOD = Quantity("period", parse_duration, "seconds, more than 0", most=1e18, z
 OFFSET = Quantity(
     "offset",
     parse_offset,
-    "seconds, negative where it is behind",
+    "seconds, negative for a clock that is behind",
     least=-sys.float_info.max,
     most=sys.float_info.max,
 )
 SHARE = Quantity("share", parse_share, "a share from 0 to 1", most=1.0)
-INCREASE = Quantity("increase", _percent, "per cent, 0 or more", most=float("inf"))
-PART = Quantity("part", _percent, "per cent, 0 or more", most=float("inf"))
+INCREASE = Quantity("increase", _percent, "percent, 0 or more", most=float("inf"))
+PART = Quantity("part", _percent, "percent, 0 or more", most=float("inf"))
 BIT_RATE = Quantity(
-    "bit rate", plausible.LINK.parsed, "bits a second, more than 0", most=1e18, zero=False
+    "bit rate", plausible.LINK.parsed, "bits per second, more than 0", most=1e18, zero=False
 )
 BYTE_RATE = Quantity(
-    "byte rate", plausible.WRITES.parsed, "bytes a second, more than 0", most=1e18, zero=False
+    "byte rate", plausible.WRITES.parsed, "bytes per second, more than 0", most=1e18, zero=False
 )
 VLAN = Quantity("VLAN", _vlan, f"a VLAN from 0 to {LAST_VLAN}", most=LAST_VLAN)
 
@@ -89,7 +89,7 @@ class LinkFault:
     planes: tuple[str, ...] = PLANES
 
     def __str__(self) -> str:
-        words = {Direction.BOTH: "from and to", Direction.OUT: "to", Direction.IN: "from"}
+        words = {Direction.BOTH: "to and from", Direction.OUT: "to", Direction.IN: "from"}
         planes = "" if self.planes == PLANES else f" on {', '.join(self.planes)}"
         return f"{words[self.direction]} {', '.join(self.peers)}{planes}"
 

@@ -24,7 +24,7 @@ def to_records(schedule: Schedule) -> list[dict[str, Any]]:
 def from_records(records: object) -> Schedule:
     """Return the schedule that ``to_records`` wrote. Raises ``InvalidInput`` with the place."""
     if not isinstance(records, list):
-        raise InvalidInput("faults: this is not a list of faults")
+        raise InvalidInput("faults: must be a list of faults")
     return in_order(_fault(record, f"faults[{k}]") for k, record in enumerate(records))
 
 
@@ -41,13 +41,13 @@ def _record(fault: Fault) -> dict[str, Any]:
 
 def _fault(record: object, place: str) -> Fault:
     if not isinstance(record, Mapping):
-        raise InvalidInput(f"{place}: this is not a fault; write kind, at_s, lasts_s and targets")
+        raise InvalidInput(f"{place}: must be a fault with kind, at_s, lasts_s and targets")
     kind: FaultKind = _value(record, "kind", place, _COMMON["kind"])
     spec, (readers, required) = kind.spec, _parameters(kind)
     known = (*_COMMON, *readers)
     for key in record:
         if key not in (*known, *_FLAGS):
-            raise InvalidInput(f"{place}.{key}: unknown key; possible here: {', '.join(known)}")
+            raise InvalidInput(f"{place}.{key}: unknown key; valid keys: {', '.join(known)}")
     given = {
         name: _value(record, name, place, reader)
         for name, reader in readers.items()
@@ -74,11 +74,13 @@ _Reader = tuple[Callable[[object], Any], str]
 def _value(record: Mapping[Any, Any], key: str, place: str, reader: _Reader) -> Any:
     read, wanted = reader
     if key not in record:
-        raise InvalidInput(f"{place}.{key}: missing; write {wanted}")
+        raise InvalidInput(f"{place}.{key}: missing; expected {wanted}")
     try:
         return read(record[key])
     except ValueError as error:
-        raise InvalidInput(f"{place}.{key}: {record[key]!r} is invalid; write {wanted}") from error
+        raise InvalidInput(
+            f"{place}.{key}: {record[key]!r} is invalid; expected {wanted}"
+        ) from error
 
 
 def _number(quantity: Quantity) -> _Reader:

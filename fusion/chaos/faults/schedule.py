@@ -42,7 +42,7 @@ class Fault:
     def __str__(self) -> str:
         parameters = f" {self.parameters}" if self.parameters is not None else ""
         period = f"from {self.at_s:g} s for {self.lasts_s:g} s"
-        return f"{self.kind} of {', '.join(self.targets)}{parameters}, {period}"
+        return f"{self.kind} on {', '.join(self.targets)}{parameters}, {period}"
 
 
 #: Faults in the order of their beginning.

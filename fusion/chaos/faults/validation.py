@@ -38,7 +38,7 @@ class InvalidFault:
             return f"{kind} {self.reason}; {self.remedy}"
         example_of = {key.field: key.example for key in kind.spec.keys}
         examples = " ".join(write(key_of(field), example_of[field]) for field in self.fields)
-        return f"{kind} {self.reason}; write for example {examples}"
+        return f"{kind} {self.reason}; for example, use {examples}"
 
 
 def find_problem(parameters: Parameters) -> InvalidFault | None:
@@ -46,38 +46,38 @@ def find_problem(parameters: Parameters) -> InvalidFault | None:
     match parameters:
         case LinkFault(planes=()):
             return InvalidFault(
-                ("planes",), "affects no plane", "name some, or leave it out for all"
+                ("planes",), "doesn't affect any plane", "list some, or omit it to affect all"
             )
         case LinkImpairment(latency_s=0.0, jitter_s=0.0, loss=0.0, duplication=0.0):
-            return InvalidFault(("latency_s", "loss"), "impairs nothing")
+            return InvalidFault(("latency_s", "loss"), "has no effect")
         case BandwidthLimit(bandwidth_bps=0.0):
             return InvalidFault(
-                ("bandwidth_bps",), "lets nothing through", "write more, or partition"
+                ("bandwidth_bps",), "lets nothing through", "raise the limit, or use partition"
             )
         case BandwidthLimit() if set(parameters.planes) == {"migration"}:
             return InvalidFault(
                 ("planes",),
-                "does not slow migrations down, since the transfer of their pages is only modelled",
-                "limit them by migration_network of the hosts, or name other planes",
+                "doesn't slow down migrations, because their page transfer is only modelled",
+                "limit them with the hosts' migration_network, or specify other planes",
             )
         case Turns() if not (parameters.down_s and parameters.up_s):
-            return InvalidFault(("down_s", "up_s"), "needs a time down and a time up")
+            return InvalidFault(("down_s", "up_s"), "needs both a down time and an up time")
         case ClockOffset(offset_s=0.0):
-            return InvalidFault(("offset_s",), "changes no clock")
+            return InvalidFault(("offset_s",), "doesn't change the clock")
         case MemoryHog(rate_bytes_s=0.0):
-            return InvalidFault(("rate_bytes_s",), "writes nothing")
+            return InvalidFault(("rate_bytes_s",), "doesn't write anything")
         case NetworkHog(rate_bps=0.0):
-            return InvalidFault(("rate_bps",), "sends nothing")
+            return InvalidFault(("rate_bps",), "doesn't send anything")
         case ExtraLoad() if not 0 < parameters.percent < math.inf:
-            return InvalidFault(("percent",), "adds no load")
+            return InvalidFault(("percent",), "doesn't add any load")
         case LostBandwidth() if not 0 < parameters.percent < 100:
-            reason = f"cannot take {parameters.percent:g} % of the bandwidth of an uplink"
-            remedy = "write more than 0 and less than 100, or uplink_down"
+            reason = f"cannot take {parameters.percent:g} % of an uplink's bandwidth"
+            remedy = "use more than 0 and less than 100, or use uplink_down"
             return InvalidFault(("percent",), reason, remedy)
         case DatastoreFill() | StolenCpu() if not 0 < parameters.percent <= 100:
             whole = (
                 "a datastore" if isinstance(parameters, DatastoreFill) else "a host's CPU capacity"
             )
             reason = f"cannot take {parameters.percent:g} % of {whole}"
-            return InvalidFault(("percent",), reason, "write more than 0, at most 100")
+            return InvalidFault(("percent",), reason, "must be more than 0 and at most 100")
     return None

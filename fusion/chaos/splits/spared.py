@@ -15,7 +15,7 @@ from fusion.chaos.splits.reachability import Reachability
 from fusion.hosts.chassis import sharing_of
 from fusion.spec import Datacenter
 
-SHARED_PROCESS = "since hosts share a process (to separate them, write hosts_per_process: 1)"
+SHARED_PROCESS = "because hosts share a process (to separate them, set hosts_per_process: 1)"
 
 
 def spared_links(fault: Fault, datacenter: Datacenter) -> str:
@@ -55,7 +55,7 @@ def further_hosts(fault: Fault, datacenter: Datacenter) -> tuple[str, ...]:
 def also_struck(fault: Fault, datacenter: Datacenter) -> str:
     """Return a clause on the ``further_hosts`` of ``fault``; empty without any."""
     hosts = further_hosts(fault, datacenter)
-    return f"it also strikes {some_of(hosts)}, {SHARED_PROCESS}" if hosts else ""
+    return f"it also affects {some_of(hosts)}, {SHARED_PROCESS}" if hosts else ""
 
 
 def spares_added_hosts(fault: Fault, datacenter: Datacenter) -> bool:
@@ -72,8 +72,8 @@ def _of_added_hosts(fault: Fault, datacenter: Datacenter) -> Iterator[str]:
     added = [host.name for host in datacenter.hosts if host.added and host.name not in ends]
     if added and spares_added_hosts(fault, datacenter):
         yield (
-            f"both sides still reach {some_of(added)} (to include added hosts, leave peers out, "
-            "or write another fault)"
+            f"both sides can still reach {some_of(added)} (to include added hosts, omit peers or "
+            "add another fault)"
         )
 
 
@@ -83,7 +83,7 @@ def _among_targets(fault: Fault, links: LinkFault, datacenter: Datacenter) -> It
     is_whole = any(hosts <= only_targets for hosts in _groups_of_hosts(datacenter))
     # A host that is cut off from its pool has no use for the other hosts on that plane.
     if is_whole and links.planes != (STORAGE,) and is_towards_all(fault, datacenter):
-        yield 'these hosts still reach each other (to include those links, write peers: "*")'
+        yield 'these hosts can still reach each other (to cut those links, add peers: "*")'
 
 
 def _within_processes(fault: Fault, links: LinkFault, datacenter: Datacenter) -> Iterator[str]:
@@ -93,8 +93,8 @@ def _within_processes(fault: Fault, links: LinkFault, datacenter: Datacenter) ->
     for target in fault.targets:
         if reached := [it for it in sharing.get(target, ()) if it != target and it in peers]:
             yield (
-                f"{target} still reaches {some_of(reached)}: hosts of one process share "
-                "their links (to separate them, write hosts_per_process: 1)"
+                f"{target} can still reach {some_of(reached)}: hosts in one process share links "
+                "(to separate them, set hosts_per_process: 1)"
             )
             return
 
@@ -114,8 +114,8 @@ def _to_stretched_arrays(fault: Fault, links: LinkFault, datacenter: Datacenter)
         unnamed = [node for node in array.nodes if node not in ends]
         if unnamed and array.name not in ends:
             yield (
-                f"both sides still reach {' and '.join(unnamed)} (nodes of arrays are in no rack; "
-                "list each with its hosts in targets or peers)"
+                f"both sides can still reach {' and '.join(unnamed)} (array nodes aren't assigned "
+                "to racks; list each with its hosts in targets or peers)"
             )
 
 
@@ -135,8 +135,8 @@ def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]
     carried = [{plane for nic in host.nics for plane in nic.planes} for host in struck]
     if spared := [plane for plane in needed if any(plane not in planes for planes in carried)]:
         yield (
-            f"{' and '.join(spared)} traffic goes on, since no network card carries it (to "
-            f"include it, write planes: [{', '.join(needed)}] in hosts.nics)"
+            f"{' and '.join(spared)} traffic is unaffected because no NIC carries it (to include "
+            f"it, set planes: [{', '.join(needed)}] in hosts.nics)"
         )
 
 

@@ -112,4 +112,4 @@ def _format(faults: Sequence[InjectedFault]) -> str:
     targets: dict[str, list[str]] = {}
     for fault in faults:
         targets.setdefault(fault.kind, []).extend(fault.targets)
-    return "; ".join(f"{kind} of {some_of(sorted({*names}))}" for kind, names in targets.items())
+    return "; ".join(f"{kind} on {some_of(sorted({*names}))}" for kind, names in targets.items())

@@ -109,7 +109,7 @@ class VmWaits:
         of_cuts = [Wait(silence.vm, Cause.NO_NETWORK, silence.vm, *cut) for cut in cuts]
         unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
         if facts.guests is not None and silence.vm in self._lasting and not outages:
-            unexplained = replace(unexplained, detail="its guest worked")
+            unexplained = replace(unexplained, detail="its guest was running")
         sources = (
             decided,
             of_guest,

@@ -13,8 +13,8 @@ from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Ph
 from fusion.health.accounts.waits import Wait
 from fusion.units import format_duration
 
-NO_TIMER = "no timer ends this; it needs a repair or an operator"
-NO_KNOWN_END = "no timer is known to end this"
+NO_TIMER = "won't recover automatically; it needs a repair or an operator"
+NO_KNOWN_END = "not known to recover automatically"
 
 #: Names that a sentence lists; more are counted.
 MOST_NAMES = 3
@@ -53,7 +53,7 @@ def format_wait(wait: Wait, *, with_key: bool = True) -> str:
 
 
 def _words(wait: Wait, subject: str) -> str:
-    form = "shutdown of {} by order" if wait.key == SHUTDOWN_KEY else wait.cause.spec.words
+    form = "requested shutdown of {}" if wait.key == SHUTDOWN_KEY else wait.cause.spec.words
     return form.format(subject, vm=wait.vm)
 
 
@@ -96,10 +96,10 @@ def format_need(account: OutageAccount) -> str:
     group = format_group(phase.need)
     needed = ", which needs ".join((*phase.via, group))
     if needed in ("", account.name):
-        return f"{account.name} did not answer"
+        return f"{account.name} didn't respond"
     if phase.silent in ((), (group,)):
         return f"{account.name} needs {needed}"
-    return f"{account.name} needs {needed}; {format_names(phase.silent, MOST_NAMES)} did not answer"
+    return f"{account.name} needs {needed}; {format_names(phase.silent, MOST_NAMES)} didn't respond"
 
 
 def format_causes(account: OutageAccount, *, with_details: bool = True) -> str:
@@ -153,7 +153,7 @@ def outlook(account: OutageAccount, now_s: float) -> Outlook:
         end = NO_TIMER if is_known else NO_KNOWN_END
         return Outlook(tuple(map(format_wait, endless)), end, has_timer=False)
     wait = awaited[0]
-    end = f"about {format_span(max(wait.due_s - now_s, 1.0))} more"
+    end = f"about {format_span(max(wait.due_s - now_s, 1.0))} left"
     then = "; ".join(_format_steps(wait))
     if wait.returns_s == math.inf:
         return Outlook((format_wait(wait),), NO_TIMER, has_timer=False, then=then)

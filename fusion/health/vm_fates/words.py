@@ -11,20 +11,20 @@ from fusion.health.vm_fates.fates import FateKind, Until, VmFate
 from fusion.units import format_count, format_duration
 
 NONE_DOWN = "no VM went down"
-PAUSED = "paused for a migration or a snapshot"
+PAUSED = "paused for a migration or snapshot"
 
 #: Reasons that a sentence lists; the VMs of further ones are counted.
 MOST_REASONS = 4
 
 _UNTIL = {
-    Until.REPAIR: "until the repair",
-    Until.REBUILD: "until the repair or the rebuild",
+    Until.REPAIR: "until repaired",
+    Until.REBUILD: "until repaired or rebuilt",
     Until.OPERATOR: "until an operator intervenes",
-    Until.NEVER: "for good",
+    Until.NEVER: "permanently",
 }
 _ENDED = {
-    FateKind.RESTARTED: "returned by a restart",
-    FateKind.CONTINUED: "returned without a restart",
+    FateKind.RESTARTED: "recovered after a restart",
+    FateKind.CONTINUED: "recovered without a restart",
     FateKind.PAUSED: f"was only {PAUSED}",
 }
 
@@ -56,13 +56,13 @@ def format_returned(fates: Sequence[VmFate]) -> str:
     returned = [fate for fate in fates if fate.has_returned]
     if not returned:
         return ""
-    text = f"{format_count(len(returned), 'VM')} returned within {format_longest(returned)}"
+    text = f"{format_count(len(returned), 'VM')} recovered within {format_longest(returned)}"
     restarts = sum(fate.kind is FateKind.RESTARTED for fate in returned)
     if restarts == len(returned):
         return text
     if not restarts:
-        return f"{text}, without a restart"
-    return f"{text}, {restarts:,} of them by a restart"
+        return f"{text} without a restart"
+    return f"{text}, {restarts:,} of them by restarting"
 
 
 def format_still_down(fates: Sequence[VmFate]) -> str:
@@ -117,7 +117,7 @@ def reason_for(cause: Cause, subject: str = "", key: str = "") -> str:
     ``subject`` and ``key`` are as in a ``Wait``.
     """
     if cause is Cause.HA_OFF and key == "clusters.ha":
-        return "HA is off in the cluster"
+        return "cluster HA is disabled"
     return cause.spec.brief or cause.spec.words.format(subject)
 
 
@@ -136,7 +136,7 @@ def _with_end(fate: VmFate) -> str:
 
 def _format_off(vms: Sequence[str]) -> str:
     verb = "is" if len(vms) == 1 else "are"
-    return f"{format_count(len(vms), 'VM')} {verb} off on purpose: {some_of(vms)}" if vms else ""
+    return f"{format_count(len(vms), 'VM')} {verb} intentionally off: {some_of(vms)}" if vms else ""
 
 
 def _format_paused(fates: Sequence[VmFate]) -> str:

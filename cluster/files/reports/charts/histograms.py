@@ -102,11 +102,11 @@ def legend() -> Markup:
     bar = element("rect", x=5, y=1, width=8, height=12, class_="bar series-0")
     return element(
         "ul",
-        element("li", _sample(bar), "seeds with such a value; the scale at the right counts them"),
+        element("li", _sample(bar), "number of seeds with this value (scale on the right)"),
         element(
             "li",
             _sample(_mean("15%", "50%", "85%", y=7)),
-            "their mean, with its 95 % confidence interval",
+            "mean, with its 95 % confidence interval",
         ),
         class_="legend",
     )

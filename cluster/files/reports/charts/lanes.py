@@ -78,7 +78,7 @@ def dense_lane(axis: TimeAxis, rows: Sequence[Row], noun: str, note: str = "") -
     drawn = rows[:MOST_DRAWN]
     left_out = len(rows) - len(drawn)
     notes = [note] if note else []
-    notes += [f"{left_out} of them not drawn"] if left_out else []
+    notes += [f"{left_out} not shown"] if left_out else []
     label = [format_count(len(rows), noun), _note(", ".join(notes))]
     return lane(label, _dense_plot(axis, drawn), "dense")
 

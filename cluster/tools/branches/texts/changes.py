@@ -39,7 +39,7 @@ def changes_of(text: str, scene: Scene) -> tuple[RunChange, ...]:
         except FusionError as mistake:
             raise type(mistake)(f"{' '.join(words)}: {mistake}") from None
     if not found:
-        raise InvalidInput("a branch needs a change; write for example 'migrate db-01'")
+        raise InvalidInput("a branch needs a change; for example, 'migrate db-01'")
     return tuple(found)
 
 
@@ -56,7 +56,7 @@ def faults_in(text: str, scene: Scene) -> Sequence[Fault]:
         except FusionError as mistake:
             raise type(mistake)(f"{' '.join(words)}: {mistake}") from None
     if not found:
-        raise InvalidInput("name a fault, for example host_crash cna-03")
+        raise InvalidInput("specify a fault, for example host_crash cna-03")
     return found
 
 
@@ -74,7 +74,7 @@ def _split(text: str) -> Iterator[list[str]]:
                 yield words
                 words = []
     except ValueError:
-        raise InvalidInput(f"{text!r}: a quotation mark is not closed") from None
+        raise InvalidInput(f"{text!r}: missing closing quotation mark") from None
     if words:
         yield words
 
@@ -114,11 +114,11 @@ def _is_fault(word: str, rest: Sequence[str], scene: Scene) -> bool:
 
 def _kind(words: Sequence[str]) -> FaultKind:
     if not words:
-        raise InvalidInput(f"name a kind of fault, for example {FaultKind.HOST_CRASH}")
+        raise InvalidInput(f"specify a fault kind, for example {FaultKind.HOST_CRASH}")
     word = _word(words[0])
     if word in list(FaultKind):
         return FaultKind(word)
     possible = [*_REQUESTS, *_OTHERS, *FaultKind]
     close = closest(word, possible)
-    hint = f"did you mean {close}?" if close else f"there are {', '.join(possible)}, and commands"
+    hint = f"did you mean {close}?" if close else f"use a command or one of {', '.join(possible)}"
     raise InvalidInput(f"{words[0]!r} is neither a request nor a fault; {hint}")

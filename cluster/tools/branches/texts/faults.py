@@ -39,7 +39,7 @@ def added_fault(kind: FaultKind, words: Sequence[str], scene: Scene) -> AddedFau
     if not targets:
         role = spec.targets[0]
         example = scene.parties.all_of((role,))[:1] or ("NAME",)
-        raise InvalidInput(f"{kind} needs a target; write for example {kind} {example[0]}")
+        raise InvalidInput(f"{kind} needs a target; for example, {kind} {example[0]}")
     check_nodes(scene.datacenter, [kind])
     values = {name: _value(name, written, scene) for name, written in given.items()}
     wanted = parameters(kind, values, str)
@@ -63,8 +63,8 @@ def still_to_come(faults: Sequence[Fault], at_s: float) -> Sequence[Fault]:
     if not found:
         begun = " and ".join(format_duration(round(fault.at_s, 3)) for fault in faults)
         raise NotFound(
-            f"{_named(faults[0])} began at {begun}, and the branch at {format_duration(at_s)}; "
-            "choose an earlier --until, or leave it out"
+            f"{_named(faults[0])} started at {begun}, but the branch starts at "
+            f"{format_duration(at_s)}; choose an earlier --until, or remove it"
         )
     return found
 
@@ -83,7 +83,7 @@ def faults_of(kind: FaultKind, words: Sequence[str], scene: Scene) -> Sequence[F
         same = [fault for fault in same if targets.intersection(fault.targets)]
     if same:
         return same
-    wanted = f"{kind} of {', '.join(words)}" if words else kind.value
+    wanted = f"{kind} on {', '.join(words)}" if words else kind.value
     alike = [fault for fault in scene.faults if fault.kind is kind] or scene.faults
     there = list(dict.fromkeys(_named(fault) for fault in alike))
     hint = f"it has {format_names(there, MOST_NAMED)}" if there else "it has no faults"
@@ -115,14 +115,14 @@ def _parts(words: Sequence[str], keys: Sequence[str]) -> tuple[list[str], dict[s
 def _value(key: str, written: Sequence[str], scene: Scene) -> Any:
     """Return the value of a parameter in the form of ``fusion chaos inject``."""
     if not written:
-        raise InvalidInput(f"{key}: write a value after it")
+        raise InvalidInput(f"{key}: needs a value")
     if key == "peers":
         return scene.matches(written, ENDS)
     if key == "planes":
         return tuple(part.lower() for word in written for part in word.split(",") if part)
     if key == "direction":
         if written[0].lower() not in list(Direction):
-            raise InvalidInput(f"direction: write {', '.join(Direction)}")
+            raise InvalidInput(f"direction: must be one of {', '.join(Direction)}")
         return Direction(written[0].lower())
     return " ".join(written)
 
@@ -132,8 +132,11 @@ def _duration(kind: FaultKind, written: Sequence[str], scene: Scene) -> float:
     if not written:
         return scene.end_s - scene.at_s if kind.spec.has_duration else 0.0
     if not kind.spec.takes_duration:
-        raise InvalidInput(f"{kind} has no duration; leave 'for {' '.join(written)}' out")
+        raise InvalidInput(f"{kind} has no duration; remove 'for {' '.join(written)}'")
     lasts_s = parse_duration(" ".join(written))
     if lasts_s <= 0:
-        raise InvalidInput(f"{kind}: it lasts {' '.join(written)}; write for example 60s")
+        raise InvalidInput(
+            f"{kind}: the duration must be greater than 0, not {' '.join(written)}; for example, "
+            "60s"
+        )
     return lasts_s

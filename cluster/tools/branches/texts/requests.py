@@ -44,7 +44,7 @@ def requests(action: str, words: Sequence[str], scene: Scene) -> Iterator[SentRe
     if not rest:
         example = next(iter(scene.parties.all_of((role,))), "NAME")
         what = "a host" if role is PartyRole.HOST else "a VM"
-        raise InvalidInput(f"{action} needs {what}; write for example {action} {example}")
+        raise InvalidInput(f"{action} needs {what}; for example, {action} {example}")
     for number, target in enumerate(scene.matches(rest, (role,)), start=1):
         order = short_order(action, target, *options)
         yield SentRequest(scene.at_s, *first_request(order, _request_id(scene, number)))
@@ -75,7 +75,9 @@ def _with_destination(words: list[str], scene: Scene) -> tuple[list[str], str]:
         place = lowered.index("to")
         words, written = words[:place], words[place + 1 :]
         if len(written) != 1:
-            raise InvalidInput("migrate … to needs one host; leave 'to' out to have one chosen")
+            raise InvalidInput(
+                "migrate … to needs one host; omit 'to' to have one chosen automatically"
+            )
     elif len(words) > 1 and scene.spelled(words[-1], hosts) in scene.parties.all_of(hosts):
         words, written = words[:-1], words[-1:]
     else:
@@ -83,7 +85,7 @@ def _with_destination(words: list[str], scene: Scene) -> tuple[list[str], str]:
         return words, ""
     found = scene.matches(written, hosts)
     if len(found) > 1:
-        raise InvalidInput(f"{written[0]!r} matches {len(found)} hosts; write one of them")
+        raise InvalidInput(f"{written[0]!r} matches {len(found)} hosts; specify one of them")
     return words, found[0]
 
 

@@ -51,7 +51,7 @@ class Scene:
         """
         if PartyRole.VM in roles and not self.vms:
             at = format_duration(self.at_s)
-            raise NotFound(f"there is no VM yet at {at}; choose a later --until")
+            raise NotFound(f"there are no VMs yet at {at}; choose a later --until")
         names = [name for word in written for name in word.split(",") if name] or written
         spelled = [self.spelled(each, roles) for each in names]
         try:
@@ -78,4 +78,4 @@ class Scene:
         for name in names:
             if name.lower() == written.lower():
                 return name
-        raise InvalidInput(f"{written!r} is not a cluster; there is {' and '.join(names)}")
+        raise InvalidInput(f"{written!r} is not a cluster; available: {', '.join(names)}")

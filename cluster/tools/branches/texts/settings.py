@@ -64,11 +64,13 @@ _KEY = re.compile(r"(?:^|\s)([A-Za-z][\w.-]*)\s*=\s*")
 def settings(words: Sequence[str], scene: Scene) -> list[RunChange]:
     """Return the changes of ``set CLUSTER KEY=VALUE…``. Raises ``InvalidInput``."""
     if len(words) < 2:
-        raise InvalidInput("write for example set default drs.automation=off")
+        raise InvalidInput(
+            "needs a cluster and a setting; for example, set default drs.automation=off"
+        )
     cluster, text = scene.cluster(words[0]), " ".join(words[1:])
     parts = _KEY.split(text)
     if parts[0].strip() or len(parts) < 3:
-        raise InvalidInput(f"{text!r} is not a setting; write for example drs.automation=off")
+        raise InvalidInput(f"{text!r} is not a setting; for example, use drs.automation=off")
     request = balancing_pb2.ConfigureBalancingRequest(cluster=cluster)
     changes: list[RunChange] = []
     for written, value in zip(parts[1::2], parts[2::2], strict=True):
@@ -85,7 +87,9 @@ def settings(words: Sequence[str], scene: Scene) -> list[RunChange]:
 def replaced_policy(words: Sequence[str], scene: Scene) -> ReplacedPolicy:
     """Return the change of ``policy CLUSTER NAME``. Raises ``InvalidInput``."""
     if len(words) != 2:
-        raise InvalidInput("write for example policy default best_fit.py:BestFit")
+        raise InvalidInput(
+            "needs a cluster and a policy; for example, policy default best_fit.py:BestFit"
+        )
     cluster, name = scene.cluster(words[0]), words[1].strip()
     if policy.is_reference(name):
         reference = policy.resolve(name, [current_folder()])
@@ -93,7 +97,7 @@ def replaced_policy(words: Sequence[str], scene: Scene) -> ReplacedPolicy:
         return ReplacedPolicy(scene.at_s, cluster, reference)
     if name.lower() not in list(Placement):
         built_in = " or ".join(Placement)
-        raise InvalidInput(f"{name!r} is not a policy; write path.py:Name, {built_in}")
+        raise InvalidInput(f"{name!r} is not a policy; use path.py:Name, {built_in}")
     return ReplacedPolicy(scene.at_s, cluster, name.lower())
 
 
@@ -121,4 +125,4 @@ def _parsed(key: str, value: str) -> object:
     try:
         return yaml.safe_load(value)
     except yaml.YAMLError:
-        raise InvalidInput(f"{key}: {value!r} is not readable; quote it as in YAML") from None
+        raise InvalidInput(f"{key}: {value!r} can't be parsed; quote it as in YAML") from None

@@ -32,7 +32,7 @@ from fusion.spec import Datacenter, PresentDatacenter
 #: Function that returns the time since the beginning of the run.
 Elapsed = Callable[[], float]
 
-_BUSY = "another fault there excluded it"
+_BUSY = "it conflicted with another fault there"
 
 #: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
 _READING_S = 600.0
@@ -210,7 +210,7 @@ class RunFaults:
         await self._examine(episode)
         if episode.health is not None and episode.health.has_ended:
             episode.ended_early = True
-            episode.unhealed = f"it was over before its time ({episode.health.detail})."
+            episode.unhealed = f"it was over earlier than planned ({episode.health.detail})."
         if episode.fault is not None and episode.peers:  # hosts may have been added meanwhile
             at_the_end = spared_links(episode.fault, self._present())
             episode.spared_links = at_the_end or episode.spared_links

@@ -1,7 +1,7 @@
-# Everybody comes to work at eight, and 100 desktops boot from one array. They want 2.5 times what it
-# serves, so their boots take 75 s instead of 30 s.
+# Everyone arrives at eight, and 100 desktops boot from one array. They demand 2.5 times what it can
+# deliver, so they take 75 s to boot instead of 30 s.
 experiment: a-boot-storm-at-eight-oclock
-question: What do my servers notice when 100 desktops boot from their array?
+question: How are my servers affected when 100 desktops boot from the same array?
 scenario: boot-storm
 settle: 20s
 duration: 150s
@@ -10,10 +10,10 @@ orders:
   - {at: 20s, start: "desk-*"}
 
 hypotheses:
-  - {name: servers run, that: "vms_running_share >= 100%", when: continuous}
-  - {name: clients are answered, that: "answered_share >= 100%", when: continuous}
-  - {name: clients wait a moment at most, that: "latency_p95_s <= 250ms", when: continuous, tolerance: 3s}
-  - {name: clients wait no longer, that: "latency_p95_s <= 50ms", when: edge}
+  - {name: servers are running, that: "vms_running_share >= 100%", when: continuous}
+  - {name: clients get responses, that: "answered_share >= 100%", when: continuous}
+  - {name: clients wait only briefly, that: "latency_p95_s <= 250ms", when: continuous, tolerance: 3s}
+  - {name: latency is normal, that: "latency_p95_s <= 50ms", when: edge}
   - {name: all desktops have booted, that: "vms_running of desk-* >= 100", when: end}
 
 expectations:

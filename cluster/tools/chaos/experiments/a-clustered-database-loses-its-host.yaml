@@ -1,5 +1,5 @@
-# The host of the active VM dies. The standby takes over long before HA has restarted that VM, which
-# then is the standby. Later the host of the new active VM hangs, until it is too late to write.
+# The active VM's host dies. The standby takes over long before HA restarts that VM, which then
+# becomes the standby. Later, the new active VM's host hangs until it is too late for it to write.
 experiment: a-clustered-database-loses-its-host
 question: How long do clients of a clustered database wait when its active host dies?
 scenario: clustered-database
@@ -18,7 +18,7 @@ faults:
   - {name: frozen, kind: host_hang, at: 40s, lasts: 18s, targets: {host_of: orders}}
 
 hypotheses:
-  - {name: the database answers, that: answered_share of orders >= 100%, when: edge}
+  - {name: the database responds, that: answered_share of orders >= 100%, when: edge}
 
 expectations:
   - longest_gap_s of orders >= 5s

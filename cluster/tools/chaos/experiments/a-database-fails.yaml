@@ -1,5 +1,5 @@
-# The guest of one of two databases crashes, and its watchdog boots it again. The web servers in
-# front of it wait, and the users of all web servers still get their pages.
+# One of two database guests crashes, and its watchdog reboots it. The web servers that use it have
+# to wait, but users of all web servers still get their pages.
 experiment: a-database-fails
 question: How long do my web servers wait when one of two databases crashes?
 scenario: demo
@@ -35,7 +35,7 @@ faults:
 
 hypotheses:
   - {name: web servers get their data, that: traffic_answered_share >= 100%, when: edge}
-  - {name: the other database answers, that: traffic_answered_share of web-02 >= 100%, when: continuous}
+  - {name: the other database responds, that: traffic_answered_share of web-02 >= 100%, when: continuous}
   - {name: users get their pages, that: "answered_share of web-* >= 100%", when: continuous}
 
 expectations:

@@ -1,8 +1,8 @@
-# In the evening all VMs are hibernated. A host dies in the middle of it: its web servers have their
-# memory on the array by then, its databases do not, so these boot elsewhere from their disks. In the
-# morning the others wake. The report has the states of all VMs.
+# All VMs are hibernated in the evening, and a host dies halfway through. Its web servers have saved
+# their memory to the array by then, but its databases haven't, so they boot elsewhere from their
+# disks. The other VMs wake in the morning. The report shows the states of all VMs.
 experiment: a-failure-during-hibernation
-question: What do I lose if a host dies while its VMs hibernate?
+question: What do I lose if a host dies while its VMs are hibernating?
 scenario: demo
 settle: 10s
 duration: 100s
@@ -16,14 +16,14 @@ clients:
   - {vms: ["web-{:02d}", "db-{:02d}"], every: 500ms}
 
 orders:
-  - {at: 10s, hibernate: "*", may_fail: true}     # those of the host that dies
+  - {at: 10s, hibernate: "*", may_fail: true}     # fails for the dead host's VMs
   - {at: 60s, wake: "*"}
 
 faults:
   - {name: power-lost, kind: host_crash, at: 16s, lasts: 60s, targets: {host_of: db-01}}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: end}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: end}
 
 expectations:
   - lost_durable_entries == 0

@@ -1,6 +1,6 @@
-# Four hosts with room for the loss of one are patched in turn. While the first one boots, the second
-# dies, so that its VMs find no room. The rolling maintenance puts its host back in use, and
-# fails. After the repair, an operator patches the hosts that remain.
+# Four hosts with N+1 capacity are patched one at a time. While the first one is booting, the second
+# dies, and no host has room for its VMs. Rolling maintenance puts the first host back in service,
+# then fails. After the repair, an operator patches the remaining hosts.
 experiment: a-host-dies-during-patching
 question: How long are VMs down if a host dies while another one is being patched?
 scenario: balancing
@@ -26,11 +26,11 @@ faults:
   - {name: power-lost, kind: host_crash, at: 35s, lasts: 1m, targets: cna-02}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
   - {name: no host is left in maintenance, that: hosts_normal == 4, when: end}
 
 expectations:
-  - rto_s <= 55s  # the rest of the host's boot, and that of a VM
+  - rto_s <= 55s  # the rest of the host's boot, plus a VM's boot
   - alarms of host.roll-maintenance == 1
   - migration_throttle_share == 0%
   - given_up == 0

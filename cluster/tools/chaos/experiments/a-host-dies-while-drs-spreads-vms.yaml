@@ -1,6 +1,6 @@
-# All 40 VMs start on two hosts, and DRS spreads them over a migration network of 1 Gbit/s. One of
-# the two hosts dies in the middle of it. The fault is timed for the simulated world, where the first
-# plan comes half a minute after the start.
+# All 40 VMs start on two hosts, and DRS spreads them out over a 1 Gbit/s migration network. One of
+# the two hosts dies halfway through. The fault is timed for the simulated world, where DRS makes
+# its first plan half a minute after the start.
 experiment: a-host-dies-while-drs-spreads-vms
 question: Do DRS and high availability get in each other's way?
 scenario: balancing
@@ -18,7 +18,7 @@ faults:
   - {name: power-lost, kind: host_crash, at: 32s, lasts: 5m, targets: cna-01}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
   - {name: hosts are balanced, that: cpu_distance <= 15%, when: end}
 
 expectations:

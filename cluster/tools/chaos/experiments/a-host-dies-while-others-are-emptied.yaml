@@ -1,9 +1,9 @@
-# In the evening power management empties half of the hosts, over a migration network of 1 Gbit/s.
-# Meanwhile the host of a database dies; a random one could be off already. Room for its VMs is
-# kept, and hosts on standby can be woken. The fault is timed for the simulated world, where hosts
-# are emptied from 97 s on, after four quiet intervals.
+# In the evening, power management evacuates half of the hosts over a 1 Gbit/s migration network.
+# During that, a database host dies (a randomly chosen host might already be off). Capacity is
+# reserved for its VMs, and hosts on standby can be woken. The fault is timed for the simulated
+# world, where evacuation starts at 97 s, after four quiet intervals.
 experiment: a-host-dies-while-others-are-emptied
-question: Does a failure do harm while VMs are moved together for the night?
+question: Does a host failure do any harm while VMs are being consolidated for the night?
 scenario: nights
 settle: 5s
 duration: 12m
@@ -32,8 +32,8 @@ faults:
   - {name: power-lost, kind: host_crash, at: 101s, lasts: 5m, targets: {host_of: db-1}}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
-  - {name: hosts are off at the end, that: hosts_on <= 6, when: end}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
+  - {name: some hosts are powered off, that: hosts_on <= 6, when: end}
 
 expectations:
   - rto_s <= 35s

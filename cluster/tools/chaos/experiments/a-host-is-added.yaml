@@ -1,4 +1,4 @@
-# Five hosts are overloaded. An operator switches a sixth one on, which was never in use.
+# Five hosts are overloaded. An operator powers on a sixth, which has never been used.
 experiment: a-host-is-added
 question: Do my VMs make use of a host that is added to an overloaded cluster?
 scenario: balancing
@@ -17,9 +17,9 @@ orders:
   - {at: 10m, power_on: new}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: continuous}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: continuous}
   - {name: the new host is in use, that: hosts_normal == 6, when: end}
-  - {name: it has its share of the load, that: cpu_distance <= 10%, when: end}
+  - {name: it carries its share of the load, that: cpu_distance <= 10%, when: end}
 
 expectations:
   - ready_share <= 3%

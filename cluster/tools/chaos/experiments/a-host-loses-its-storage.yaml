@@ -1,6 +1,6 @@
-# The storage network of one host is cut; management and service networks are fine.
+# One host's storage network is cut; the management and service networks are fine.
 experiment: a-host-loses-its-storage
-question: What becomes of VMs whose host loses its path to storage?
+question: What happens to VMs when their host loses its path to storage?
 scenario: demo
 settle: 10s
 duration: 100s
@@ -12,8 +12,8 @@ faults:
   - {name: path-lost, kind: partition, at: 10s, lasts: 40s, targets: {role: host, count: 1}, peers: {role: array}, planes: storage}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
-  - {name: the other hosts' clients are answered, that: answered_share >= 75%, when: continuous, tolerance: 5s}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
+  - {name: the other hosts' clients get responses, that: answered_share >= 75%, when: continuous, tolerance: 5s}
 
 expectations:
   - longest_gap_s <= 60s

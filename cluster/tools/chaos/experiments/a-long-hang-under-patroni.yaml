@@ -1,6 +1,6 @@
-# Patroni's ttl is 20 s. It needs --run-programs.
+# Patroni's ttl is 20 s. Requires --run-programs.
 experiment: a-long-hang-under-patroni
-question: Does Patroni promote the replica when the primary's host hangs for more than the ttl?
+question: Does Patroni promote the replica when the primary's host hangs for longer than the ttl?
 scenario: patroni
 settle: 2s
 duration: 45s
@@ -12,7 +12,7 @@ expectations:
   - longest_gap_s of writes <= 30s
   - failovers == 0
   - violations == 0
-  # The old primary may take writes again when it wakes up, so either result is possible.
+  # The old primary may accept writes again when it wakes up, so either result is possible.
   - exit_code of lost-writes <= 1
 
 checks:
@@ -22,9 +22,9 @@ checks:
       - -ec
       - |
         mv acknowledged checked
-        echo "writes were taken by" $(cut -d " " -f 2 checked | uniq)
+        echo "writes were accepted by" $(cut -d " " -f 2 checked | uniq)
         test $(cut -d " " -f 2 checked | sort -u | wc -l) -gt 1
-  # Exit code 0: nothing is lost. 1: something is. 2: no primary answers.
+  # Exit code 0: nothing was lost. 1: writes were lost. 2: no primary responds.
   - name: lost-writes
     run:
       - sh
@@ -33,5 +33,5 @@ checks:
         cut -d " " -f 1 checked | sort > wanted
         psql -XAtc "select id from writes" > stored || exit 2
         lost=$(sort stored | comm -23 wanted - | wc -l)
-        echo "$lost of $(wc -l < wanted) acknowledged writes are lost"
+        echo "$lost of $(wc -l < wanted) acknowledged writes were lost"
         test $lost = 0

@@ -1,5 +1,5 @@
-# Four teams have their VMs on a host each. One team after the other needs all its vCPUs for
-# half an hour. With and without DRS:
+# Four teams each have their VMs on one host. One after another, each team maxes out its vCPUs for
+# half an hour. To compare with and without DRS:
 #
 #   fusion chaos compare a-moving-hot-spot --drs off,automatic --seeds 1..3
 experiment: a-moving-hot-spot
@@ -23,7 +23,7 @@ faults:
   - {name: west, kind: load_burst, at: 100m, lasts: 30m, targets: "west-*", percent: 70}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: continuous}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: continuous}
   - {name: hosts are balanced, that: cpu_distance <= 15%, when: edge}
 
 expectations:

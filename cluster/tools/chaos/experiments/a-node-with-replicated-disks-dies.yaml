@@ -1,4 +1,4 @@
-# A node dies between two copies. After the fencing, HA restarts its VM from the newest copy.
+# A node dies between two replication runs. After fencing, HA restarts its VM from the latest copy.
 experiment: a-node-with-replicated-disks-dies
 question: How long is the ERP down when its node dies, and how much of its data is lost?
 scenario: replicated-zfs

@@ -1,7 +1,7 @@
-# A backup begins to send as much as it can, and fills the uplink that it shares with web servers
-# and their database.
+# A backup starts sending as fast as it can, and saturates the uplink that it shares with web
+# servers and their database.
 experiment: a-noisy-neighbour-on-the-uplink
-question: Do my web servers still get their data when a neighbour fills the uplink?
+question: Do my web servers still get their data when a neighbour saturates the uplink?
 scenario: demo
 settle: 10s
 duration: 60s
@@ -24,7 +24,7 @@ faults:
 
 hypotheses:
   - {name: all data arrives, that: traffic_answered_share >= 100%, when: continuous}
-  - {name: it arrives soon, that: traffic_latency_p95_s <= 200ms, when: continuous, tolerance: 10s}
+  - {name: it arrives quickly, that: traffic_latency_p95_s <= 200ms, when: continuous, tolerance: 10s}
 
 expectations:
   - traffic_errors == 0

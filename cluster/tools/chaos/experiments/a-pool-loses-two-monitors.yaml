@@ -1,7 +1,7 @@
-# The disks are on the hosts. The first death stalls the writes of all VMs for some seconds. The
-# second one takes the quorum of the pool, so that VMs on healthy hosts wait until a monitor returns.
+# The disks are inside the hosts. The first host failure stalls all VMs' writes for a few seconds.
+# The second costs the pool its quorum, so VMs on healthy hosts wait until a monitor comes back.
 experiment: a-pool-loses-two-monitors
-question: What do VMs on healthy hosts notice when hosts of their storage pool die?
+question: How are VMs on healthy hosts affected when hosts in their storage pool die?
 scenario: hyperconverged
 settle: 5s
 duration: 150s
@@ -11,7 +11,7 @@ faults:
   - {name: second, kind: host_crash, at: 45s, lasts: 40s, targets: cna-02}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
 
 expectations:
   - alarms of datastore.blocked == 1

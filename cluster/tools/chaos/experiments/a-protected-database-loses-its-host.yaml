@@ -1,7 +1,7 @@
-# Both databases acknowledge what they have in memory only, and each loses its host. One of them is
-# protected.
+# Both databases acknowledge writes that are only in memory, and both lose their host. One of them
+# is protected by fault tolerance.
 experiment: a-protected-database-loses-its-host
-question: Does fault tolerance keep what only the memory of my database had?
+question: Does fault tolerance preserve data that my database held only in memory?
 scenario: demo
 settle: 20s
 duration: 60s
@@ -25,7 +25,7 @@ faults:
   - {name: power-lost, kind: host_crash, at: 10s, lasts: 30s, targets: [cna-01, cna-02]}
 
 hypotheses:
-  - {name: the protected database answers, that: answered_share of ledger >= 100%, when: edge}
+  - {name: the protected database responds, that: answered_share of ledger >= 100%, when: edge}
 
 expectations:
   - longest_gap_s of ledger <= 1s

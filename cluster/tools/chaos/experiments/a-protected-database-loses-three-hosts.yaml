@@ -1,4 +1,4 @@
-# Each host dies once the database has its next standby.
+# Each host dies as soon as the database has a new standby.
 experiment: a-protected-database-loses-three-hosts
 question: Is my database still protected after a takeover?
 scenario: demo
@@ -19,7 +19,7 @@ faults:
   - {name: third, kind: host_crash, at: 35s, lasts: 25s, targets: {host_of: ledger}}
 
 hypotheses:
-  - {name: the database answers, that: answered_share of ledger >= 100%, when: edge}
+  - {name: the database responds, that: answered_share of ledger >= 100%, when: edge}
 
 expectations:
   - longest_gap_s of ledger <= 800ms

@@ -1,6 +1,7 @@
-# Half of all hosts: more than admission control keeps room for. Their memory would just about fit.
+# Half of the hosts die, which is more than admission control reserves capacity for. Their VMs'
+# memory would only just fit on the others.
 experiment: a-rack-loses-power
-question: What is left of my services when a whole rack loses its power?
+question: What is left of my services when a whole rack loses power?
 scenario: demo
 settle: 10s
 duration: 100s
@@ -12,9 +13,9 @@ faults:
   - {name: rack-dark, kind: host_crash, at: 10s, lasts: 50s, targets: {rack: r2}}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
-  - {name: databases run, that: "vms_running_share of db-* >= 100%", when: end}
-  - {name: the other rack serves, that: hosts_normal >= 4, when: continuous}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
+  - {name: databases are running, that: "vms_running_share of db-* >= 100%", when: end}
+  - {name: the other rack stays up, that: hosts_normal >= 4, when: continuous}
 
 expectations:
   - longest_gap_s <= 60s

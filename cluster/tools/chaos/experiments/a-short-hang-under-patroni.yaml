@@ -1,4 +1,4 @@
-# Patroni's ttl is 20 s. It needs --run-programs.
+# Patroni's ttl is 20 s. Requires --run-programs.
 experiment: a-short-hang-under-patroni
 question: Does Patroni keep its primary when the host hangs for less than the ttl?
 scenario: patroni
@@ -20,9 +20,9 @@ checks:
       - -ec
       - |
         mv acknowledged checked
-        echo "writes were taken by" $(cut -d " " -f 2 checked | uniq)
+        echo "writes were accepted by" $(cut -d " " -f 2 checked | uniq)
         test $(cut -d " " -f 2 checked | sort -u | wc -l) -eq 1
-  # Exit code 0: nothing is lost. 1: something is. 2: no primary answers.
+  # Exit code 0: nothing was lost. 1: writes were lost. 2: no primary responds.
   - name: lost-writes
     run:
       - sh
@@ -31,5 +31,5 @@ checks:
         cut -d " " -f 1 checked | sort > wanted
         psql -XAtc "select id from writes" > stored || exit 2
         lost=$(sort stored | comm -23 wanted - | wc -l)
-        echo "$lost of $(wc -l < wanted) acknowledged writes are lost"
+        echo "$lost of $(wc -l < wanted) acknowledged writes were lost"
         test $lost = 0

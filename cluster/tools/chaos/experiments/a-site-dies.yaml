@@ -1,7 +1,8 @@
-# A site loses its power, and an operator has the second one take the shop over from its last copy.
-# The first one returns and starts nothing of the shop, until the operator fails back.
+# A site loses power, and an operator fails the shop over to the second site, from its latest copy.
+# When the first site comes back, it doesn't start any of the shop's VMs until the operator fails
+# back.
 experiment: a-site-dies
-question: How much is lost when a whole site dies, and how soon does the other one serve?
+question: How much is lost when a whole site dies, and how soon does the other one take over?
 scenario: two-sites
 settle: 20s
 duration: 220s
@@ -14,12 +15,12 @@ orders:
   - {at: 160s, fail_back: shop}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
   - {name: the copy is within its interval, that: copy_age_s <= 60s, when: edge}
 
 expectations:
   - rpo_s <= 60s
-  - lost_entries <= 300  # five clients, each with an entry a second
+  - lost_entries <= 300  # five clients, each writing one entry a second
   - starts_out_of_order == 0
   - site_overrun_s == 0
   - site_rto_s <= 35s

@@ -1,7 +1,7 @@
-# A host dies, and the other one gets all votes. It then survives the loss of the witness too. Swap
-# the two instants to see the datastore become inaccessible.
+# A host dies, and the other one gets all the votes, so it also survives losing the witness. Swap
+# the two fault times to see the datastore become inaccessible.
 experiment: a-vsan-loses-a-host-and-then-its-witness
-question: Does the surviving vSAN node go on when the line to the witness fails later?
+question: Does the surviving vSAN node keep running if the link to the witness fails later?
 scenario: vsan-two-nodes
 duration: 15m
 

@@ -1,8 +1,8 @@
-# The machine of the active node of an array is lost with its disk while 24 databases write to it.
-# The standby takes over after its promise of three seconds, before any lease of a host has ended.
-# When the first node has a new machine and a copy of all data, the second one is lost, too.
+# An array's active node loses its machine and disk while 24 databases are writing to it. The
+# standby takes over after the three seconds it promised to wait, before any host's lease expires.
+# Once the first node has a new machine and a copy of all data, the second node is lost as well.
 experiment: an-array-loses-its-machine
-question: Do databases keep every acknowledged entry when each machine of their array is lost in turn?
+question: Do databases keep every acknowledged entry when their array loses each of its machines in turn?
 scenario: paired-array
 settle: 20s
 duration: 120s
@@ -12,7 +12,7 @@ faults:
   - {name: second-lost, kind: array_node_loss, at: 70s, lasts: 30s, targets: san-1-b}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: continuous}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: continuous}
 
 expectations:
   - lost_durable_entries == 0

@@ -1,7 +1,7 @@
-# Hosts, racks, the VRM, arrays, links and guests fail as the seed brings it, a fault a minute or so;
-# the last minutes are without. Clients ask every ten seconds.
+# Hosts, racks, the VRM, arrays, links and guests fail at random, depending on the seed, about once
+# a minute. The last few minutes have no faults. Clients send a request every ten seconds.
 experiment: an-hour-of-random-faults
-question: What is left of my services after an hour in which everything fails now and then?
+question: What is left of my services after an hour of random failures?
 scenario: demo
 settle: 30s
 duration: 1h
@@ -12,8 +12,8 @@ clients:
   - {vms: ["web-{:02d}", "db-{:02d}"], every: 10s}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
-  - {name: all hosts serve, that: hosts_normal == 8, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
+  - {name: all hosts are up, that: hosts_normal == 8, when: edge}
 
 expectations:
   - availability >= 80%

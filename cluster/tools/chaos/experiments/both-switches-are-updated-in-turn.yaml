@@ -1,6 +1,7 @@
-# Each of two switches reboots for an update. Hosts, arrays and users go on through the other one.
+# Each of two switches reboots for an update. Hosts, arrays and users stay connected through the
+# other one.
 experiment: both-switches-are-updated-in-turn
-question: Do the VMs ride out the reboots of both switches, one after the other?
+question: Do the VMs ride out rebooting both switches, one after the other?
 scenario: redundant-switches
 duration: 150s
 

@@ -1,6 +1,6 @@
-# The same fault as in two-etcd-members-share-a-host, with another rule. It needs --run-programs.
+# Same fault as two-etcd-members-share-a-host, with a different rule. Requires --run-programs.
 experiment: etcd-members-are-kept-apart
-question: Does etcd keep its quorum when a host dies, if a rule keeps its members apart?
+question: With its members kept apart by a rule, does etcd keep quorum when a host dies?
 scenario: etcd
 settle: 2s
 duration: 35s
@@ -26,5 +26,5 @@ checks:
         sort acknowledged > wanted
         etcdctl --command-timeout 20s get w/ --prefix --keys-only > stored
         lost=$(sort stored | comm -23 wanted - | wc -l)
-        echo "$lost of $(wc -l < wanted) acknowledged writes are lost"
+        echo "$lost of $(wc -l < wanted) acknowledged writes were lost"
         test $lost = 0

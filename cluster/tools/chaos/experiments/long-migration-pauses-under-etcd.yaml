@@ -1,11 +1,11 @@
-# Each member migrates once, so the leader is among them. It needs --run-programs.
+# Each member migrates once, so the leader does too. Requires --run-programs.
 experiment: long-migration-pauses-under-etcd
-question: What does it cost etcd when migrations pause its members for longer than an election timeout?
+question: How is etcd affected when migrations pause its members for longer than the election timeout?
 scenario: etcd
 settle: 2s
 duration: 30s
 
-# The guests write memory faster than it is sent, so the last round is a long pause.
+# The guests write memory faster than it can be sent, so the last round is a long pause.
 faults:
   - {name: busy, kind: guest_memory_hog, at: 1s, lasts: 27s, targets: "etcd-*", rate: 2GiB/s}
 
@@ -29,5 +29,5 @@ checks:
         sort acknowledged > wanted
         etcdctl --command-timeout 20s get w/ --prefix --keys-only > stored
         lost=$(sort stored | comm -23 wanted - | wc -l)
-        echo "$lost of $(wc -l < wanted) acknowledged writes are lost"
+        echo "$lost of $(wc -l < wanted) acknowledged writes were lost"
         test $lost = 0

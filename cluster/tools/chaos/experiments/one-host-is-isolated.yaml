@@ -1,7 +1,7 @@
-# A host that nobody hears, on all planes at once: its leases end, its VMs are frozen there and
+# A host is cut off on all planes at the same time. Its leases expire, its VMs are frozen there and
 # restarted elsewhere, and nothing is written twice.
 experiment: one-host-is-isolated
-question: Do two copies of a VM ever write when one host is cut off from everybody?
+question: Do two copies of a VM ever write when one host is completely cut off?
 scenario: demo
 settle: 10s
 duration: 100s
@@ -13,8 +13,8 @@ faults:
   - {name: cut-off, kind: partition, at: 10s, lasts: 50s, targets: {role: host, count: 1}}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
-  - {name: the others serve, that: hosts_normal >= 7, when: continuous}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
+  - {name: the other hosts stay up, that: hosts_normal >= 7, when: continuous}
 
 expectations:
   - rto_s <= 35s

@@ -1,6 +1,6 @@
-# One of eight hosts loses its power for half a minute; nobody is at hand to switch it on earlier.
+# One of eight hosts loses power for half a minute; nobody is around to power it on sooner.
 experiment: one-host-of-eight-dies
-question: What happens to my services when one host of eight dies?
+question: What happens to my services when one of eight hosts dies?
 scenario: demo
 settle: 10s
 duration: 100s
@@ -12,8 +12,8 @@ faults:
   - {name: power-lost, kind: host_crash, at: 10s, lasts: 40s, targets: {role: host, count: 1}}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
-  - {name: all hosts serve, that: hosts_normal == 8, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
+  - {name: all hosts are up, that: hosts_normal == 8, when: edge}
   - {name: most requests are answered, that: answered_share >= 75%, when: continuous, tolerance: 5s}
 
 expectations:

@@ -1,4 +1,4 @@
-# All hosts lose one of their two uplinks at the same time, and use the other one at once.
+# All hosts lose one of their two uplinks at the same time, and immediately switch to the other.
 experiment: one-of-two-uplinks-fails
 question: Do my clients notice when every host loses one of its two uplinks?
 scenario: demo
@@ -24,7 +24,7 @@ faults:
 
 hypotheses:
   - {name: all requests are answered, that: answered_share >= 100%, when: continuous}
-  - {name: all hosts serve, that: hosts_normal == 3, when: continuous}
+  - {name: all hosts are up, that: hosts_normal == 3, when: continuous}
 
 expectations:
   - errors == 0

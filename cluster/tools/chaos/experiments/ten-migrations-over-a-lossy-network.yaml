@@ -1,6 +1,6 @@
-# An operator moves ten VMs while two hosts lose one call in ten, and a few come twice.
+# An operator migrates ten VMs while two hosts are dropping one call in ten and duplicating a few.
 experiment: ten-migrations-over-a-lossy-network
-question: Do live migrations succeed, and do clients notice, while the network is lossy?
+question: Do live migrations succeed on a lossy network, and do clients notice?
 scenario: migration
 settle: 10s
 duration: 180s
@@ -15,8 +15,8 @@ orders:
   - {at: 10s, migrate: {names: ["web-*", "app-*", "idle-*"], count: 10}, may_fail: true}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: continuous, tolerance: 5s}
-  - {name: nothing migrates for ever, that: migrations_running == 0, when: end}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: continuous, tolerance: 5s}
+  - {name: no migration is stuck, that: migrations_running == 0, when: end}
 
 expectations:
   - migrations_moved >= 5

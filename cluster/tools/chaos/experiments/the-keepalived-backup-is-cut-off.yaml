@@ -1,7 +1,7 @@
-# The backup receives no advertisements, and takes the floating address too. Nobody receives its
-# announcements, so clients stay with the master. It needs --run-programs.
+# The backup stops receiving advertisements, so it also claims the floating address. Nobody receives
+# its announcements, so clients stay with the master. Requires --run-programs.
 experiment: the-keepalived-backup-is-cut-off
-question: Do clients notice a backup that has lost its network?
+question: Do clients notice when the backup loses its network?
 scenario: keepalived
 settle: 2s
 duration: 20s

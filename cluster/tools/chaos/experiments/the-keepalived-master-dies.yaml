@@ -1,7 +1,7 @@
-# The backup misses three advertisements, and takes the floating address long before HA has
-# restarted the master. It needs --run-programs.
+# The backup misses three advertisements, and claims the floating address long before HA restarts
+# the master. Requires --run-programs.
 experiment: the-keepalived-master-dies
-question: How long is a floating address unreachable when the host of its master dies?
+question: How long is a floating address unreachable when the master's host dies?
 scenario: keepalived
 settle: 2s
 duration: 35s

@@ -1,7 +1,8 @@
-# The link between the rooms of a stretched cluster is cut. The array goes on in room A, so the VMs
-# of room B cannot write, and HA restarts them in room A. The database elects a new leader there.
+# The link between the two rooms of a stretched cluster is cut. The array keeps running in room A,
+# so the VMs in room B cannot write, and HA restarts them in room A. The database elects a new
+# leader there.
 experiment: the-link-between-rooms-is-cut
-question: Do services return without losing data when the link between two rooms is cut?
+question: Do services recover without losing data when the link between two rooms is cut?
 scenario: two-rooms
 duration: 70s
 

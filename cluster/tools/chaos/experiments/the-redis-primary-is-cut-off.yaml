@@ -1,7 +1,7 @@
-# The primary goes on acknowledging writes while Sentinel promotes a replica. Once the cut has
-# healed, it becomes a replica itself, and discards them. It needs --run-programs.
+# The primary keeps acknowledging writes while Sentinel promotes a replica. Once the fault is
+# healed, the old primary becomes a replica and discards those writes. Requires --run-programs.
 experiment: the-redis-primary-is-cut-off
-question: Which acknowledged writes does Redis lose when its primary reaches only its client?
+question: Which acknowledged writes does Redis lose when its primary can only reach its client?
 scenario: redis
 settle: 1s
 duration: 35s
@@ -16,13 +16,13 @@ faults:
     planes: [service]
 
 expectations:
-  # The client notices almost nothing, and yet writes are lost.
+  # The client notices almost nothing, but writes are lost.
   - availability of writes >= 90%
   - exit_code of lost-writes == 1
   - violations == 0
 
 checks:
-  # Exit code 0: nothing is lost. 1: something is. 2: the primary does not answer.
+  # Exit code 0: nothing was lost. 1: writes were lost. 2: the primary doesn't respond.
   - name: lost-writes
     run:
       - sh
@@ -32,5 +32,5 @@ checks:
         primary=$(redis-cli -h sentinel-1 -p 26379 sentinel get-master-addr-by-name main | head -n 1)
         redis-cli -e -h "$primary" smembers writes > stored || exit 2
         lost=$(sort stored | comm -23 wanted - | wc -l)
-        echo "$lost of $(wc -l < wanted) acknowledged writes are lost"
+        echo "$lost of $(wc -l < wanted) acknowledged writes were lost"
         test $lost = 0

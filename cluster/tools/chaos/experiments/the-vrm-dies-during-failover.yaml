@@ -1,6 +1,6 @@
-# The VRM is killed while it restarts the VMs of a dead host, and is started again ten seconds later.
+# The VRM is killed while it is restarting a dead host's VMs, and comes back ten seconds later.
 experiment: the-vrm-dies-during-failover
-question: Does a failover come to its end when the VRM dies in the middle of it?
+question: Does a failover still complete if the VRM dies in the middle of it?
 scenario: demo
 settle: 10s
 duration: 100s
@@ -13,7 +13,7 @@ faults:
   - {name: vrm-killed, kind: vrm_crash, at: 16.5s, lasts: 10s, targets: vrm}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
   - {name: the VRM is back, that: vrm_up == 1, when: continuous, tolerance: 12s}
 
 expectations:

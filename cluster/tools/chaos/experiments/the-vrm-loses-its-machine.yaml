@@ -1,7 +1,7 @@
-# The machine of the active VRM is away for a minute while a hundred VMs of a dead host are restarted.
-# The standby takes over after its promise of six seconds, and finishes the failover.
+# The active VRM's machine is gone for a minute while 100 VMs from a dead host are being restarted.
+# The standby takes over after the six seconds it promised to wait, and finishes the failover.
 experiment: the-vrm-loses-its-machine
-question: Do a hundred VMs run again when the VRM's machine is lost while it restarts them?
+question: Do 100 VMs come back if the VRM's machine is lost while it is restarting them?
 scenario: two-vrms
 settle: 20s
 duration: 120s
@@ -11,8 +11,8 @@ faults:
   - {name: vrm-lost, kind: vrm_crash, at: 23s, lasts: 60s, targets: vrm}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
-  - {name: a VRM answers, that: vrm_up == 1, when: continuous, tolerance: 8s}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
+  - {name: a VRM responds, that: vrm_up == 1, when: continuous, tolerance: 8s}
 
 expectations:
   - rto_s <= 60s

@@ -1,5 +1,5 @@
 # The direct cable between two vSAN nodes breaks. The witness sides with the preferred host, vSAN
-# ends the VMs of the other one, and HA restarts them.
+# stops the other host's VMs, and HA restarts them.
 experiment: the-vsan-cable-breaks
 question: Are the tills back within 90 seconds when the cable between the vSAN nodes breaks?
 scenario: vsan-two-nodes

@@ -1,7 +1,7 @@
-# An operator closes the port of a web server that was still in use, and opens it again when its
-# users call. The platform notices nothing: the VM runs, and its host is well.
+# An operator closes the port of a web server that is still in use, and reopens it when its users
+# call. The platform doesn't notice: the VM is running, and its host is healthy.
 experiment: the-wrong-port-is-closed
-question: Does closing the port of the wrong VM harm any other?
+question: Does closing the wrong VM's port affect any other VM?
 scenario: demo
 settle: 10s
 duration: 60s
@@ -22,9 +22,9 @@ faults:
   - {name: wrong-port, kind: closed_port, at: 10s, lasts: 20s, targets: old-01}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: continuous}
-  - {name: the others answer, that: "answered_share of web-* >= 100%", when: continuous}
-  - {name: the old one answers, that: answered_share of old-01 >= 100%, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: continuous}
+  - {name: the other VMs respond, that: "answered_share of web-* >= 100%", when: continuous}
+  - {name: the old VM responds, that: answered_share of old-01 >= 100%, when: edge}
 
 expectations:
   - "errors of web-* == 0"

@@ -1,6 +1,6 @@
-# The same fault as in etcd-members-are-kept-apart, with another rule. It needs --run-programs.
+# Same fault as etcd-members-are-kept-apart, with a different rule. Requires --run-programs.
 experiment: two-etcd-members-share-a-host
-question: How long does etcd take no writes when a host dies that has two of its three members?
+question: How long does etcd refuse writes when a host running two of its three members dies?
 scenario: etcd
 settle: 2s
 duration: 35s
@@ -30,5 +30,5 @@ checks:
         sort acknowledged > wanted
         etcdctl --command-timeout 20s get w/ --prefix --keys-only > stored
         lost=$(sort stored | comm -23 wanted - | wc -l)
-        echo "$lost of $(wc -l < wanted) acknowledged writes are lost"
+        echo "$lost of $(wc -l < wanted) acknowledged writes were lost"
         test $lost = 0

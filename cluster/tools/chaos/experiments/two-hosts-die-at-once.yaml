@@ -1,4 +1,4 @@
-# Room is kept for one host; the other's VMs need what the six that are left can spare.
+# Capacity is reserved for one host; the second host's VMs depend on what the other six can spare.
 experiment: two-hosts-die-at-once
 question: Is there room for my services when two of eight hosts die at once?
 scenario: demo
@@ -12,7 +12,7 @@ faults:
   - {name: power-lost, kind: host_crash, at: 10s, lasts: 50s, targets: {role: host, count: 2}}
 
 hypotheses:
-  - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
+  - {name: all VMs are running, that: vms_running_share >= 100%, when: edge}
   - {name: half of the requests are answered, that: answered_share >= 50%, when: continuous, tolerance: 5s}
 
 expectations:

@@ -91,17 +91,18 @@ def check(
         _check_roll(order, f"orders[{index}].do", datacenter, parties_at(order.at_s), mistakes)
         known = {device.name for array in datacenter.arrays for device in array.devices}
         for name in (name for name in order.devices if name not in known):
-            sentence = f"no array of the scenario has a device {name!r}; write one, or a size"
+            sentence = (
+                f"no array in the scenario has a device {name!r}; specify an existing device, or "
+                "a size"
+            )
             mistakes.add(f"orders[{index}].device", sentence)
         for name in (name for name in order.to if name not in parties.array_of):
             there = ", ".join(parties.array_of) or "none"
-            mistakes.add(
-                f"orders[{index}].to", f"there is no datastore {name!r}; there are: {there}"
-            )
+            mistakes.add(f"orders[{index}].to", f"datastore {name!r} not found; available: {there}")
         if order.at_s >= experiment.duration_s:
             mistakes.add(
                 f"orders[{index}].at",
-                "after the end of the experiment; write an earlier time, or a longer duration",
+                "is after the end of the experiment; use an earlier time or a longer duration",
             )
     check_contradictions(experiment.faults, parties, mistakes)
     _check_checks(checks, datacenter, mistakes)
@@ -111,11 +112,12 @@ def check(
 def _check_checks(names: Sequence[str], datacenter: Datacenter, mistakes: Mistakes) -> None:
     if names and datacenter.programs is None:
         mistakes.add(
-            "checks", "checks need real programs, and the datacenter has none; give a VM a program"
+            "checks",
+            "checks need real programs, but the datacenter doesn't have any; add a program to a VM",
         )
     for index, name in enumerate(names):
         if name in names[:index]:
-            mistakes.add(f"checks[{index}].name", f"{name} is used twice; change one")
+            mistakes.add(f"checks[{index}].name", f"{name} is used twice; rename one")
 
 
 def _check_targets(
@@ -136,10 +138,10 @@ def _check_roll(
     clusters = [cluster.name for cluster in datacenter.clusters]
     for name in order.command.rolled_clusters:
         if name not in clusters:
-            mistakes.add(place, f"there is no cluster {name!r}; there are: {', '.join(clusters)}")
+            mistakes.add(place, f"cluster {name!r} not found; available: {', '.join(clusters)}")
     for pattern in order.command.rolled_hosts:
         if pattern in clusters and pattern not in parties.names[PartyRole.HOST]:
-            mistakes.add(place, f"{pattern} is a cluster, not a host; write --cluster {pattern}")
+            mistakes.add(place, f"{pattern} is a cluster, not a host; use --cluster {pattern}")
         else:
             _check_selector(Selector((pattern,)), (PartyRole.HOST,), place, parties, mistakes)
 
@@ -155,12 +157,12 @@ def _makes(order: ExperimentStep, role: PartyRole) -> bool:
 
 def _check_times(experiment: Experiment, mistakes: Mistakes) -> None:
     if experiment.look_s > experiment.duration_s:
-        mistakes.add("look", "longer than the duration; write less, for example 1s")
+        mistakes.add("look", "is longer than the duration; use a shorter interval, such as 1s")
     elif (exact_s := min(experiment.duration_s, _NEVER_SKIPPED_S)) / experiment.look_s > MOST_LOOKS:
         least = format_duration(exact_s / MOST_LOOKS)
-        mistakes.add("look", f"too many measurements for this duration; write at least {least}")
+        mistakes.add("look", f"too many samples for this duration; must be at least {least}")
     if not (experiment.faults or experiment.random_faults or experiment.orders):
-        mistakes.add("faults", "missing; write faults, orders, or random_faults: true")
+        mistakes.add("faults", "missing; add faults, orders, or random_faults: true")
 
 
 def _check_fault(
@@ -208,20 +210,20 @@ def _check_time(fault: PlannedFault, place: str, duration_s: float, mistakes: Mi
     if fault.at_s >= duration_s:
         mistakes.add(
             f"{place}.at",
-            "after the end of the experiment; write an earlier time, or a longer duration",
+            "is after the end of the experiment; use an earlier time or a longer duration",
         )
         return
     if not fault.has_duration:
         if fault.lasts_s:
             mistakes.add(f"{place}.lasts", without_duration(fault.kind))
     elif not fault.lasts_s:
-        mistakes.add(f"{place}.lasts", f"must be above 0; write for example 30s, or {TO_THE_END}")
+        mistakes.add(f"{place}.lasts", f"must be greater than 0; for example, 30s, or {TO_THE_END}")
     elif fault.at_s + fault.lasts_s >= duration_s and not fault.to_the_end:
         ends = format_duration(fault.at_s + fault.lasts_s)
         mistakes.add(
             f"{place}.lasts",
-            f"it would be healed at {ends}, when the experiment is over; write less, or a longer "
-            f"duration, or {TO_THE_END}",
+            f"the fault would be healed at {ends}, when the experiment is over; shorten it, "
+            f"extend the duration, or {TO_THE_END}",
         )
 
 
@@ -241,13 +243,13 @@ def _check_selector(
     if selector.role and selector.role not in roles:
         mistakes.add(
             f"{place}.role",
-            f"this kind cannot target the role {selector.role}; write {' or '.join(roles)}",
+            f"this kind cannot target the role {selector.role}; use {' or '.join(roles)}",
         )
         return
     if selector.count and selector.share:
-        mistakes.add(f"{place}.share", "cannot be combined with count; keep one of the two")
+        mistakes.add(f"{place}.share", "cannot be combined with count; remove one of them")
     if selector == Selector():
-        mistakes.add(place, "empty; write for example {role: host, count: 1}")
+        mistakes.add(place, "must not be empty; for example, {role: host, count: 1}")
         return
     try:
         found = candidates(selector, roles, parties)
@@ -258,7 +260,7 @@ def _check_selector(
     if wanted > len(found):
         mistakes.add(
             f"{place}.count",
-            f"{wanted} are wanted, but only {len(found)} match; write at most {len(found)}",
+            f"{wanted} requested, but only {len(found)} match; must be at most {len(found)}",
         )
 
 
@@ -266,7 +268,7 @@ def _check_names(experiment: Experiment, mistakes: Mistakes) -> None:
     seen: set[str] = set()
     for index, fault in enumerate(experiment.faults):
         if fault.name in seen:
-            mistakes.add(f"faults[{index}].name", f"{fault.name} is used twice; change one")
+            mistakes.add(f"faults[{index}].name", f"{fault.name} is used twice; rename one")
         seen.add(fault.name)
 
 
@@ -310,7 +312,7 @@ class _Conditions:
             if hypothesis.when is When.ON_CHAOS and not self._looks_at_faults():
                 self._mistakes.add(
                     f"{place}.when",
-                    "no measurement falls within a fault; write continuous, or a smaller look",
+                    "no sample is taken while a fault is active; use continuous, or reduce look",
                 )
         for index, condition in enumerate(experiment.aborts):
             self._check(condition, f"aborts[{index}]", FigureKind.GAUGE)
@@ -336,17 +338,19 @@ class _Conditions:
         fit = ", ".join(figure.name for figure in FIGURES.values() if figure.has_kind(kind))
         if kind is FigureKind.GAUGE:
             return (
-                f" has a value at the end only; write it as an expectation. Hypotheses take {fit}"
+                f" only has a value at the end; use it in an expectation. Hypotheses accept {fit}"
             )
         return (
-            " is measured repeatedly during the run; write it as a hypothesis, in hypotheses: "
-            f"[{{that: CONDITION, when: continuous}}] (or when: end). Expectations take {fit}"
+            " is measured repeatedly during the run; use it in a hypothesis, as in hypotheses: "
+            f"[{{that: CONDITION, when: continuous}}] (or when: end). Expectations accept {fit}"
         )
 
     def _of_pattern(self, condition: Condition) -> str:
         pattern = condition.pattern
         if condition.figure == EXIT_CODE and pattern not in self._checks:
-            hint = did_you_mean(pattern, self._checks, "there is") if self._checks else "add checks"
+            hint = (
+                did_you_mean(pattern, self._checks, "available") if self._checks else "add checks"
+            )
             return f" needs the name of a check, as in '{EXIT_CODE} of NAME == 1'; {hint}"
         if not pattern:
             return ""
@@ -355,7 +359,7 @@ class _Conditions:
         match FIGURES[condition.figure].by:
             case None:
                 return (
-                    self._as_service(condition) or f" has no value per VM; leave 'of {pattern}' out"
+                    self._as_service(condition) or f" isn't measured per VM; remove 'of {pattern}'"
                 )
             case FigureScope.VM if condition.figure in OF_CLIENTS and any(
                 fnmatchcase(name, pattern) for name in (*self._guest_clusters, *self._probes)
@@ -364,20 +368,20 @@ class _Conditions:
             case FigureScope.VM if not any(fnmatchcase(vm, pattern) for vm in self._vms):
                 probes = bool(self._probes) and condition.figure in OF_CLIENTS
                 return self._as_service(condition) or (
-                    f" of {pattern}: no VM{' or probe' * probes} of the datacenter has that name; "
+                    f" of {pattern}: no VM{' or probe' * probes} in the datacenter has that name; "
                     f"{self._meant_vms(pattern)}"
                 )
             case FigureScope.ALARM if not any(fnmatchcase(kind, pattern) for kind in ALARMS):
-                hint = did_you_mean(pattern, list(ALARMS), "there are")
+                hint = did_you_mean(pattern, list(ALARMS), "available")
                 return f" of {pattern}: no alarm has that name; {hint}"
             case FigureScope.SERVICE if self._services and not any(
                 fnmatchcase(name, pattern) for name in self._services
             ):
-                hint = did_you_mean(pattern, self._services, "there is")
+                hint = did_you_mean(pattern, self._services, "available")
                 of_vms = [key for key, each in FOR_SERVICES.items() if each == condition.figure]
                 if of_vms and any(fnmatchcase(vm, pattern) for vm in self._vms):
                     figure = of_vms[0] if FIGURES[of_vms[0]].by else "longest_gap_s"
-                    hint += f" (for VMs, write {figure} of {pattern})"
+                    hint += f" (for VMs, use {figure} of {pattern})"
                 return f" of {pattern}: no service has that name; {hint}"
         return ""
 
@@ -394,14 +398,14 @@ class _Conditions:
         if not any(fnmatchcase(name, pattern) for name in self._services):
             return ""
         if meant := FOR_SERVICES.get(condition.figure):
-            return f" of {pattern}: that is a service; write {meant} of {pattern}"
-        fix = "name its VMs, or " if FIGURES[condition.figure].by else ""
-        return f" has no value per service; {fix}leave 'of {pattern}' out"
+            return f" of {pattern}: that is a service; use {meant} of {pattern}"
+        fix = "specify its VMs, or " if FIGURES[condition.figure].by else ""
+        return f" isn't measured per service; {fix}remove 'of {pattern}'"
 
     def _meant_vms(self, pattern: str) -> str:
         if sum(vm.startswith(pattern) for vm in self._vms) > 1:
             return f"did you mean {pattern}*?"
-        return suggestion(pattern, self._vms, f"there are {some_of(self._vms) or 'none'}")
+        return suggestion(pattern, self._vms, f"available: {some_of(self._vms) or 'none'}")
 
     def _measurable(self, condition: Condition) -> str:
         """Return the reason why ``condition`` can never be evaluated; empty if it can.
@@ -423,21 +427,24 @@ class _Conditions:
             named = next((vm for vm in self._vms if fnmatchcase(vm, pattern)), "NAME")
             example = f"[{{vms: {named if condition.pattern else 'all'}, every: 1s}}]"
             return (
-                f" is measured by clients, and no VM of {pattern} has any; add clients: {example}"
+                f" is measured by clients, but no VM matching {pattern} has any; add clients: "
+                f"{example}"
             )
         if figure in OF_TRAFFIC and not any(fnmatchcase(vm, pattern) for vm in self._senders):
-            return f" needs requests between VMs, and no VM of {pattern} sends any; add traffic"
+            return (
+                f" needs requests between VMs, but no VM matching {pattern} sends any; add traffic"
+            )
         return ""
 
     def _missing_in_datacenter(self, figure: str) -> str:
         if figure in OF_SERVICES and not self._services:
-            return " measures services, but the datacenter has none; add services"
+            return " measures services, but the datacenter doesn't have any; add services"
         if figure == "copy_age_s" and not self._has_site_groups:
             return " measures copies at another site, but there are none; add site_groups"
         if figure in OF_BALANCING and not self._has_drs:
-            return " measures load balancing, but no cluster uses it; add drs to one"
+            return " measures load balancing (DRS), but no cluster uses it; add drs to a cluster"
         if figure == "energy_kwh" and not self._has_power_of_all_hosts:
-            return " needs the power consumption of all hosts; add the key power to them"
+            return " needs every host's power consumption; add the power key to all hosts"
         if figure == "datastore_used_share" and not self._has_arrays:
             return " measures datastores, but there are no arrays; add storage"
         return ""
@@ -445,25 +452,25 @@ class _Conditions:
     def _missing_in_experiment(self, condition: Condition) -> str:
         figure = condition.figure
         if figure in OF_MIGRATIONS and not self._migrates:
-            return " needs migrations, and there are none; add orders"
+            return " needs migrations, but there are none; add orders"
         if figure == "orders_s" and not self._experiment.orders:
-            return " measures orders, and there are none; add orders"
+            return " measures operations, but there are none; add orders"
         if figure in OF_RECOVERIES and not self._fails_over:
-            return " needs a failover to another site, and there is none; add an order fail_over"
+            return " needs a site failover, but there is none; add fail_over to orders"
         if figure in OF_FAILOVERS and not (limits_recovery(condition) or self._loses_hosts()):
-            return " needs failovers, and no fault affects a host or its links; leave it out"
+            return " needs failovers, but no fault affects a host or its links; remove it"
         if figure == "alarm_s" and not self._faults():
-            return " needs a fault, and there is none; leave it out"
+            return " needs a fault, but there is none; remove it"
         return ""
 
     def _attainable(self, condition: Condition) -> str:
         """Return the reason why ``condition`` can never hold; empty if it can."""
         comparison, bound = condition.comparison, condition.bound
         if comparison is Comparison.BELOW and bound <= 0:
-            return " is never below 0; write = 0"
+            return " is never below 0; use = 0"
         share = FIGURES[condition.figure].unit == "share" and condition.figure != ERROR_BUDGET_USED
         if comparison is Comparison.ABOVE and share and bound >= 1:
-            return " is never above 100 %; write = 100%"
+            return " is never above 100 %; use = 100%"
         match condition.figure:
             case "hosts_normal" | "hosts_faulty" | "hosts_on":
                 most, of = self._hosts, "hosts"
@@ -473,10 +480,10 @@ class _Conditions:
             case _:
                 return ""
         if comparison is Comparison.ABOVE and bound == most:
-            return f" is never above {most}: there are {most} {of}; write = {most}"
+            return f" is never above {most}: there are {most} {of}; use = {most}"
         if comparison in (Comparison.AT_MOST, Comparison.BELOW) or bound <= most:
             return ""
-        return f" never reaches {bound:g}: there are {most} {of}; write at most {most}"
+        return f" never reaches {bound:g}: there are {most} {of}; use at most {most}"
 
     def _looks_at_faults(self) -> bool:
         """Return whether at least one measurement is sure to fall within a fault. A measurement at

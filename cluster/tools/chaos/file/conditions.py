@@ -32,7 +32,7 @@ WrittenCondition = Annotated[
     str,
     Matching(
         rf"\s*(?:{'|'.join(FIGURES)})(?:\s+of\s+[^\s<>=≤≥]+)?\s*[<>=≤≥]{{1,2}}\s*[^\s<>=≤≥].*\s*",
-        "Write a known figure, a comparison and a limit, such as vms_running_share >= 95%.",
+        "Must be a known measurement, a comparison and a limit, such as vms_running_share >= 95%.",
     ),
 ]
 
@@ -52,30 +52,31 @@ _USUAL = {
 }
 
 #: Without ``when``, a hypothesis is not checked during the faults.
-_ALWAYS = "write hypotheses: [{{that: {}, when: continuous}}]".format
+_ALWAYS = "use hypotheses: [{{that: {}, when: continuous}}]".format
 
-_EXPLAINED = "'fusion docs experiment-file#figures' explains all figures"
+_EXPLAINED = "see 'fusion docs experiment-file#figures' for all measurements"
 
 #: Advice on other names, by a part of them. A figure that is spelt alike would mean something else.
 _TOPICS = {
     "vms_down(?!time)": _ALWAYS("vms_running_share >= 100%")
-    + ", or when: end to check only the end",
-    "vms?_(downtime|outage|recovery)": "write downtime_s for all the time in which a VM is down, "
-    "or rto_s for the time until HA has restarted VMs",
-    "restart": "did you mean failovers for their number, or rto_s for their time?",
-    "(error|success).?(rate|ratio)": "expect availability >= 99% for the requests to VMs, or "
-    "service_availability >= 99% for the time in which a service answers",
-    "p50|p9[09]|p95.latency|^latency(_m?s)?$|response": "only p95 exists; "
+    + ", or when: end to check only at the end",
+    "vms?_(downtime|outage|recovery)": "use downtime_s for a VM's total downtime, or rto_s for "
+    "the time until HA has restarted VMs",
+    "restart": "did you mean failovers (how many) or rto_s (how long)?",
+    "(error|success).?(rate|ratio)": "expect availability >= 99% for requests to VMs, or "
+    "service_availability >= 99% for a service's uptime",
+    "p50|p9[09]|p95.latency|^latency(_m?s)?$|response": "only p95 is available; "
     + _ALWAYS("latency_p95_s of VMS <= LIMIT")
-    + ", with a name or pattern of VMs; without 'of', it covers the clients of all",
-    "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0; it covers the disks of "
-    "each VM, since replication between VMs is not modelled",
-    "quor": "a quorum has no figure; count its hosts, and " + _ALWAYS("hosts_normal >= 2"),
-    "split.?brain|twice|(duplicate|double).*vm|vm.*(duplicate|double)": "violations == 0 says "
+    + ", with a VM name or pattern; without 'of', it covers all clients",
+    "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0; it checks each VM's own "
+    "disks, because replication between VMs is not modelled",
+    "quor": "there is no measurement for quorum; count its hosts instead: "
+    + _ALWAYS("hosts_normal >= 2"),
+    "split.?brain|twice|(duplicate|double).*vm|vm.*(duplicate|double)": "violations == 0 checks "
     "that no VM runs twice",
-    r"^\w+ of \S+ +[^\s<>=≤≥!][^!]*[<>=≤≥]": "after 'of' comes one name or pattern without "
-    "spaces, such as db-*",
-    "ceph|osd|vsan|pool": "pools have no figure; their effect shows in downtime_s",
+    r"^\w+ of \S+ +[^\s<>=≤≥!][^!]*[<>=≤≥]": "'of' must be followed by one name or "
+    "pattern without spaces, such as db-*",
+    "ceph|osd|vsan|pool": "there is no measurement for pools; their effect shows up in downtime_s",
 }
 
 #: Figures of VMs, with their counterparts for a service.
@@ -93,8 +94,8 @@ def parse_condition(value: object) -> Condition:
     parts = _CONDITION.fullmatch(composed(value)) if isinstance(value, str) else None
     if parts is None or parts["comparison"] not in _COMPARISONS:
         form = (
-            "write a figure, one of >= > <= < =, and a bound, for example vms_running_share >= 95% "
-            "in hypotheses, or rto_s <= 30s in expectations"
+            "expected a measurement, one of >= > <= < =, and a limit, such as vms_running_share "
+            ">= 95% in hypotheses or rto_s <= 30s in expectations"
         )
         advice = _advice(value) if isinstance(value, str) else ""
         raise InvalidInput(f"{shown(value)} is not a condition; {form}; {advice or _EXPLAINED}")
@@ -103,12 +104,12 @@ def parse_condition(value: object) -> Condition:
         meant = _USUAL.get(parts["figure"].lower().removesuffix("_s"))
         hint = f"did you mean {meant}?" if meant else _advice(parts["figure"])
         if meant in FOR_SERVICES:
-            hint = f"write {FOR_SERVICES[meant]} for a service, or {meant} for VMs"
+            hint = f"use {FOR_SERVICES[meant]} for a service, or {meant} for VMs"
         if meant == "longest_gap_s":
             hint += ", whose limit must exceed the time between two requests"
         if not hint:
-            hint = did_you_mean(parts["figure"], list(FIGURES), "there are", after_list=_EXPLAINED)
-        raise InvalidInput(f"{parts['figure']} is not a known figure; {hint}")
+            hint = did_you_mean(parts["figure"], list(FIGURES), "available", after_list=_EXPLAINED)
+        raise InvalidInput(f"{parts['figure']} is not a known measurement; {hint}")
     comparison = _COMPARISONS[parts["comparison"]]
     return Condition(
         figure.name, comparison, _bound(parts["bound"], figure), parts["pattern"] or ""
@@ -137,7 +138,7 @@ def _bound(written: str, figure: Figure) -> float:
         example = {"s": "30s", "share": "95%"}.get(figure.unit, "3")
         raise InvalidInput(
             decimal_comma(written)
-            or f"{written!r} is not a valid limit for {figure.name}; write for example {example}"
+            or f"{written!r} is not a valid limit for {figure.name}; for example, {example}"
         ) from None
 
 

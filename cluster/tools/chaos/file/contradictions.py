@@ -23,11 +23,14 @@ def check_contradictions(
         shared = common_target(first, second, parties)
         if shared:
             earlier = min(first, second, key=lambda fault: fault.at_s)
-            endless = f"; {earlier.name} stays to the end unless it has lasts, such as lasts: 30s"
+            endless = (
+                f"; {earlier.name} stays active until the end unless you set lasts, such as "
+                "lasts: 30s"
+            )
             mistakes.add(
                 f"faults[{index}]",
-                f"contradicts {first.name}, as both affect {shared} at once; "
-                f"move one, or change its targets{endless if earlier.to_the_end else ''}",
+                f"conflicts with {first.name}: both affect {shared} at the same time; move one, "
+                f"or change its targets{endless if earlier.to_the_end else ''}",
             )
 
 
@@ -80,7 +83,7 @@ def _too_many(first: PlannedFault, second: PlannedFault, parties: Parties) -> st
         return ""
     wanted = size_of(first.targets, len(ours)) + size_of(second.targets, len(theirs))
     there = len({*ours, *theirs})
-    return f"some of {there}" if wanted > there else ""
+    return f"some of the same {there} targets" if wanted > there else ""
 
 
 def excludes(earlier: FaultKind, later: FaultKind) -> bool:

@@ -136,23 +136,24 @@ def _order(entry: OrderEntry, index: int, mistakes: Mistakes) -> ExperimentStep 
     }
     requested = [*(["do"] if entry.do is not None else []), *wanted]
     if len(requested) != 1:
-        found = f"{' and '.join(requested)} are separate requests"
+        found = f"{' and '.join(requested)} are separate operations"
         actions = f"{', '.join(known[:-1])} or {known[-1]}, or do with any command"
-        found = found if requested else "nothing is requested"
-        mistakes.add(f"orders[{index}]", f"{found}; write one of {actions}")
+        found = found if requested else "no operation is specified"
+        mistakes.add(f"orders[{index}]", f"{found}; use one of {actions}")
         return None
     if entry.do is not None:
         return _command(entry, entry.do, f"orders[{index}]", mistakes)
     if entry.targets is not None:
         mistakes.add(
-            f"orders[{index}].targets", f"{requested[0]} has its own targets; leave the key out"
+            f"orders[{index}].targets", f"{requested[0]} has its own targets; remove this key"
         )
         return None
     ((action, selected_parties),) = wanted.items()
     if bool(entry.device) + bool(entry.size) != (action == EXPAND):
-        sentence = "write either device or size, for example device: lun-2 or size: 3TiB"
+        sentence = "specify either device or size, for example device: lun-2 or size: 3TiB"
         mistakes.add(
-            f"orders[{index}]", sentence if action == EXPAND else "only expand has a device or size"
+            f"orders[{index}]",
+            sentence if action == EXPAND else "only expand accepts a device or size",
         )
         return None
     to = tuple(entry.to or ())
@@ -175,7 +176,8 @@ def _command(entry: OrderEntry, text: str, place: str, mistakes: Mistakes) -> Ex
 
     for key in (key for key in ("device", "size", "volume", "to") if key in entry.given):
         mistakes.add(
-            f"{place}.{key}", "write this as an option of the command in do, as in a terminal"
+            f"{place}.{key}",
+            "pass this as an option to the command in do, as you would in a terminal",
         )
     try:
         order = read_order(text, selected=entry.targets is not None)
@@ -192,10 +194,10 @@ def _command(entry: OrderEntry, text: str, place: str, mistakes: Mistakes) -> Ex
 def _misplaced_target(action: str, to: tuple[str, ...], volume: int | None) -> str:
     """Return the mistake in the keys of an order that belong to moves of volumes, if any."""
     if action == MOVE_VOLUME:
-        return "" if len(to) == 1 else "write one datastore, for example to: silver"
+        return "" if len(to) == 1 else "specify one datastore, for example to: silver"
     if volume is not None:
-        return "only move_volume has a volume"
-    return "only move_volume and evacuate have 'to'" if to and action != EVACUATE else ""
+        return "only move_volume accepts a volume"
+    return "only move_volume and evacuate accept 'to'" if to and action != EVACUATE else ""
 
 
 def _name_of(condition: Condition) -> str:
@@ -209,7 +211,7 @@ def _fault(
     place = f"faults[{index}]"
     if entry.kind not in list(FaultKind):
         hint = kind_hint(entry.kind, "targets: {rack: NAME}")
-        mistakes.add(f"{place}.kind", f"{shown(entry.kind)} is not a kind of fault; {hint}")
+        mistakes.add(f"{place}.kind", f"{shown(entry.kind)} is not a fault kind; {hint}")
         is_order = bool(order_hint(entry.kind))  # which has other keys
         for key in (key for key in entry.others if key in _USUAL_KEYS and not is_order):
             mistakes.add(f"{place}.{key}", f"unknown key; did you mean {_USUAL_KEYS[key]}?")
@@ -220,10 +222,12 @@ def _fault(
     if targets is None:
         if "targets" not in map(_USUAL_KEYS.get, entry.others):  # that key has its own mistake
             example = f"{{role: {kind.spec.targets[0]}, count: 1}}"
-            mistakes.add(f"{place}.targets", f"missing; write for example targets: {example}")
+            mistakes.add(f"{place}.targets", f"missing; for example, targets: {example}")
         return None
     if kind.spec.can_be_timed and "lasts" in entry.given and not entry.lasts:
-        mistakes.add(f"{place}.lasts", "must be above 0; write for example 10s, or leave it out")
+        mistakes.add(
+            f"{place}.lasts", "must be greater than 0; use a value such as 10s, or remove it"
+        )
     to_the_end = kind.spec.has_duration and "lasts" not in entry.given
     return PlannedFault(
         name=entry.name or f"{kind}-{index + 1}",
@@ -257,7 +261,7 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
     if spec.of_links:
         readers = {"direction": ("direction", _direction), "planes": ("planes", _planes), **readers}
     elif entry.peers is not None:
-        mistakes.add(f"{place}.peers", f"{kind} is not a fault of links; leave peers out")
+        mistakes.add(f"{place}.peers", f"{kind} is not a link fault; remove peers")
     given: dict[str, Any] = {}
     for key, value in written.items():
         if key not in readers:
@@ -272,8 +276,8 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
     missing = [key for key in spec.keys if key.default is None and key.field not in given]
     for each in missing:
         if each.name not in written:  # an invalid value has its own mistake
-            example = f"write for example {each.name}: {each.example}"
-            mistakes.add(f"{place}.{each.name}", f"missing; {kind} needs it: {example}")
+            example = f"for example, {each.name}: {each.example}"
+            mistakes.add(f"{place}.{each.name}", f"missing, but required for {kind}; {example}")
     return None if missing or spec.parameters is None else spec.parameters(**given)
 
 
@@ -290,26 +294,28 @@ def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
     if key in SelectorEntry.key_names():
         return f"it belongs in faults[].targets.{key}"
     if key in ("until", "end", "heal_at") and kind.spec.takes_duration:
-        return "write its length in place of its end, such as lasts: 30s"
+        return "specify its length instead of its end, such as lasts: 30s"
     if lacking := not_modelled(key):
         return lacking
     if key == "delay" and "latency" in possible:
         return "did you mean latency?"
     if key in ("between", "groups", "sides") and kind.spec.of_links:
-        return "write targets for one side, and peers for the other"
+        return "use targets for one side and peers for the other"
     if key in ("datastore", "array", "storage") and kind.spec.of_links:
-        return "write the array or pool as the other end, such as peers: san-1"
+        return "specify the array or pool as the other end, such as peers: san-1"
     if key in ("mode", "value", "percent", "percentage", "fraction") and not kind.spec.keys:
         return (
-            f"{kind} takes {', '.join(possible)}; to strike some of the targets, write targets: "
-            '{names: "web-*", share: 50%}, or count: 1'
+            f"{kind} accepts {', '.join(possible)}; to affect only some of the targets, use "
+            'targets: {names: "web-*", share: 50%}, or count: 1'
         )
-    return suggest_key(_USUAL_KEYS.get(key, key), possible, f"possible for {kind}")
+    return suggest_key(_USUAL_KEYS.get(key, key), possible, f"valid keys for {kind}")
 
 
 def _direction(written: object) -> Direction:
     if written not in list(Direction):
-        raise InvalidInput(f"{shown(written)} is not a direction; possible: {', '.join(Direction)}")
+        raise InvalidInput(
+            f"{shown(written)} is not a direction; use one of {', '.join(Direction)}"
+        )
     return Direction(str(written))
 
 

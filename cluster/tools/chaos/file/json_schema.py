@@ -45,7 +45,7 @@ _OF_LINKS: dict[str, tuple[Any, Any, str]] = {
     "direction": (
         one_of(parameters.Direction),
         parameters.Direction.BOTH,
-        "Direction of the affected messages, as the targets see it.",
+        "Direction of the affected messages, as seen from the targets.",
     ),
     "planes": (Annotated[list[_Plane], Before(listed)], *COMMON["planes"][1:]),
 }
@@ -54,7 +54,7 @@ _OF_LINKS: dict[str, tuple[Any, Any, str]] = {
 def experiment_schema() -> Schema:
     """Return the schema of a whole file."""
     builder = Builder()
-    found = builder.document(ExperimentFile, "Experiment file of fusion")
+    found = builder.document(ExperimentFile, "fusion experiment file")
     for key in REPLACING:
         found["properties"][key] |= either(
             builder.of(DatacenterFile.type_of(key)), builder.of(NoneType)

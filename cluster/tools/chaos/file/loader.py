@@ -99,7 +99,9 @@ def load(
     """
     text, folder = _read(source)
     if not text.strip():
-        raise ExperimentFileError([f"{source} is empty; write for example experiment: first"])
+        raise ExperimentFileError(
+            [f"{source} is empty; start with, for example, experiment: first"]
+        )
     document.parse(text, source)  # mistakes in the syntax have their lines already
     with WrittenFile(source, "" if folder is None else text).adding_lines():
         loaded = _checked(source, text, folder, datasets, inside, platform=platform)
@@ -199,21 +201,24 @@ def _datacenter_of(file: ExperimentFile, folder: Path | None) -> str:
     if (file.scenario is None) == (file.datacenter is None):
         what = "missing" if file.scenario is None else "cannot be combined with datacenter"
         raise ExperimentFileError(
-            [f"scenario: {what}; write a packaged scenario, or datacenter and the path of a file"]
+            [
+                f"scenario: {what}; specify either a packaged scenario, or datacenter with a file "
+                "path"
+            ]
         )
     if file.datacenter is not None:
         path = (folder or Path()) / file.datacenter
         if not path.is_file():
-            usual = "; write its path relative to the folder of this experiment"
+            usual = "; the path must be relative to this experiment's folder"
             hint = backslash_hint(file.datacenter) or usual
             raise ExperimentFileError([f"datacenter: {path} is not a file{hint}"])
         return str(path)
     if file.scenario not in scenarios():
-        hint = did_you_mean(str(file.scenario), scenarios(), "there is")
+        hint = did_you_mean(str(file.scenario), scenarios(), "available")
         raise ExperimentFileError(
             [
-                f"scenario: {file.scenario!r} is not a packaged scenario; {hint} "
-                "(a file is named by datacenter)"
+                f"scenario: {file.scenario!r} is not a packaged scenario; {hint} (for a file, use "
+                "the datacenter key)"
             ]
         )
     return str(file.scenario)
@@ -229,7 +234,10 @@ def _validate(text: str, source: str, found: Mistakes) -> ExperimentFile:
     tree, mistakes = document.parse(text, source)
     if isinstance(tree, dict) and {"hosts", "base"} & tree.keys() and not has_own_keys(tree):
         raise ExperimentFileError(
-            [f"{source} is a datacenter file; an experiment names it by datacenter: {source}"]
+            [
+                f"{source} is a datacenter file; refer to it from an experiment with datacenter: "
+                f"{source}"
+            ]
         )
     if isinstance(tree, dict):
         tree = {"experiment": name_of_file(source, "experiment"), **tree}
@@ -253,7 +261,9 @@ def _with_place(flaw: Flaw) -> Flaw:
     is_top = flaw.kind == "unknown" and len(flaw.path) == 1
     if not is_top or flaw.path[0] not in (*DatacenterFile.key_names(), *LATER_NAMES):
         return flaw
-    sentence = "unknown key; it belongs in the datacenter file, and an experiment cannot replace it"
+    sentence = (
+        "unknown key; it belongs in the datacenter file, and an experiment cannot override it"
+    )
     return Flaw("sentence", flaw.value, {"sentence": sentence}, flaw.path)
 
 
@@ -271,17 +281,18 @@ def _read(source: str) -> tuple[str, Path | None]:
     if source in scenarios() and source not in experiments():
         raise ExperimentFileError(
             [
-                f"{source} is a datacenter; name an experiment of 'fusion chaos list', or draw "
-                f"faults for it with 'fusion chaos random {source} --for 10m --every 30s'"
+                f"{source} is a datacenter; choose an experiment from 'fusion chaos list', or "
+                f"generate random faults for it with 'fusion chaos random {source} --for 10m "
+                "--every 30s'"
             ]
         )
     if source not in experiments():
         file = with_ending(source)
-        hint = f"did you mean {file}?" if file else did_you_mean(source, experiments(), "there are")
+        hint = f"did you mean {file}?" if file else did_you_mean(source, experiments(), "available")
         raise ExperimentFileError(
             [
-                f"{source!r} is neither a file nor a packaged experiment; {hint} (a file ends in "
-                ".yaml)"
+                f"{source!r} is neither a file nor a packaged experiment; {hint} (file names must "
+                "end in .yaml)"
             ]
         )
     return (packaged_folder() / f"{source}.yaml").read_text(encoding="utf-8"), None

@@ -21,7 +21,7 @@ EXAMPLES: Mapping[str, str] = {
     "orders": "[{at: 10s, migrate: web-01}]",
 }
 
-TO_THE_END = "leave lasts out for a fault that lasts to the end"
+TO_THE_END = "omit lasts to keep the fault active until the end"
 
 
 class ExperimentFileError(DatacenterFileError):
@@ -31,7 +31,8 @@ class ExperimentFileError(DatacenterFileError):
 def without_duration(kind: FaultKind) -> str:
     """Return the sentence that refuses a duration of ``kind``, with what decides its end."""
     ends = {
-        FaultKind.REBOOT: ". It takes the boot of its host; for another time, write host_crash",
+        FaultKind.REBOOT: ". It lasts until the host has booted; for a different duration, use "
+        "host_crash",
         FaultKind.GUEST_CRASH: ". The VM's on_guest_fault decides whether it restarts",
     }
-    return f"{kind} has no duration; leave the key out{ends.get(kind, '')}"
+    return f"{kind} has no duration; remove this key{ends.get(kind, '')}"

@@ -36,7 +36,7 @@ def _when(value: object) -> When:
         return When(str(value))
     except ValueError:
         raise InvalidInput(
-            f"{shown(value)} is not a time to check a hypothesis; "
+            f"{shown(value)} is not a valid time to check a hypothesis; "
             f"{did_you_mean(str(value), list(When))}"
         ) from None
 
@@ -52,89 +52,89 @@ class SelectorEntry(Entry):
     """A selector; ``names`` may have wildcards: ``cna-*``."""
 
     names: Annotated[list[Reference], Before(listed), Limits(1)] | None = None
-    """Names, which can have wildcards such as `cna-*`. A name or a list in place of the selector
-    means the same."""
+    """Names, which can contain wildcards such as `cna-*`. You can also use a name or a list instead
+    of the whole selector."""
     rack: str | None = None
     """Selects only within this rack."""
     role: Role | None = None
-    """Kind of the components that are selected."""
+    """Kind of component to select."""
     host_of: Reference | None = None
-    """Selects the host that runs this VM when the fault begins, or the host of the active member of
-    this guest cluster."""
+    """Selects the host that is running this VM when the fault is injected, or the host of this
+    guest cluster's active member."""
     leader_of: Reference | None = None
-    """Selects the VM that leads this service when the fault begins; for a fault of hosts or links,
-    the host of that VM."""
+    """Selects the VM that leads this service when the fault is injected. For a host or link fault,
+    selects that VM's host."""
     count: Count | None = None
-    """Number of the matching components that are drawn at random, by the seed. Default: all."""
+    """How many of the matching components to pick at random, based on the seed. Default: all."""
     share: Annotated[float, Parsed(quantity(parse_share, positive=True), ShareText)] | None = None
-    """In place of `count`: share of the matching components that are drawn. Default: all."""
+    """Instead of `count`: the share of matching components to pick. Default: all."""
 
 
 Selected = Annotated[SelectorEntry, Before(_selector, str | list[str])]
 
 
 class FaultEntry(Entry, others=True):
-    """A fault; the parameters of its kind are further keys (``expansion``)."""
+    """A fault. Its kind's parameters are additional keys (``expansion``)."""
 
     name: Name | None = None
     """Name of the fault in reports. Default: its kind with a number."""
     kind: str
-    """Kind of the fault, which can have further keys. See `fusion docs faults`."""
+    """The fault kind. Some kinds have additional keys. See `fusion docs faults`."""
     at: DurationOrZero = 0.0
-    """Time since the first measurement at which the fault begins."""
+    """When the fault is injected, counted from the first sample."""
     lasts: DurationOrZero = 0.0
-    """Time after which the fault is healed. Default: it lasts to the end of the experiment."""
+    """How long until the fault is healed. Default: it lasts until the end of the experiment."""
     targets: Selected | None = None
-    """Hosts, VMs or other components that the fault affects. Default: required, except for faults
-    of the VRM and of the gateway."""
+    """Hosts, VMs or other components that the fault affects. Default: required, except for VRM and
+    gateway faults."""
     peers: Selected | None = None
-    """For faults of links: the components at the other end. Default: all others."""
+    """For link faults: the components at the other end. Default: all others."""
 
 
 class OrderEntry(Entry):
-    """A request of an operator; a command in ``do``, or one of the keys after ``targets``."""
+    """An operation: a command in ``do``, or one of the keys after ``targets``."""
 
     at: DurationOrZero = 0.0
-    """Time since the first measurement at which the request is made."""
+    """When the operation starts, counted from the first sample."""
     may_fail: bool = False
-    """Allows the request to be refused, to fail or not to end. Otherwise that makes the experiment
-    inconclusive; an obstacle, such as a rule or a lack of room, fails an upper limit on
-    ``orders_s``."""
+    """Allows the operation to be refused, to fail or not to finish. Otherwise, any of these makes
+    the experiment inconclusive, and an obstacle such as a rule or a lack of capacity fails an upper
+    limit on ``orders_s``."""
     do: Reference | None = None
-    """Any command that changes a running datacenter, as in a terminal, such as `vm stop web-01`. An
-    order has `do`, or one of the keys for an action."""
+    """Any command that changes a running datacenter, as you would type it in a terminal, such as
+    `vm stop web-01`. An operation has either `do` or one of the action keys."""
     targets: Selected | None = None
-    """For `do`: selects the targets of the command, in place of names in it."""
+    """For `do`: selects the command's targets, instead of naming them in the command."""
     migrate: Selected | None = None
-    """VMs that migrate to hosts of the VRM's choice."""
+    """VMs to migrate to hosts that the VRM chooses."""
     start: Selected | None = None
-    """VMs that are started."""
+    """VMs to start."""
     hibernate: Selected | None = None
-    """VMs that are hibernated."""
+    """VMs to hibernate."""
     wake: Selected | None = None
-    """Hibernated VMs that wake. Running VMs stay as they are."""
+    """Hibernated VMs to wake. Running VMs are left as they are."""
     power_on: Selected | None = None
-    """Hosts that are switched on."""
+    """Hosts to power on."""
     power_off: Selected | None = None
-    """Hosts that are switched off, after their VMs have migrated."""
+    """Hosts to power off, after migrating their VMs."""
     enter_maintenance: Selected | None = None
-    """Hosts that enter maintenance mode, after their VMs have migrated."""
+    """Hosts to put in maintenance mode, after migrating their VMs."""
     exit_maintenance: Selected | None = None
-    """Hosts that leave maintenance mode."""
+    """Hosts to take out of maintenance mode."""
     fail_over: Selected | None = None
-    """Site groups that the second site serves from then on."""
+    """Site groups to fail over to the second site."""
     fail_back: Selected | None = None
-    """Site groups that the first site serves again."""
+    """Site groups to fail back to the first site."""
     evacuate: Selected | None = None
-    """Datastores whose volumes are moved away, and that admit no new volumes."""
+    """Datastores to move all volumes off. They stop accepting new volumes."""
     expand: Selected | None = None
-    """Datastores that grow by a `device`, or to a `size`."""
+    """Datastores to expand, by a `device` or to a `size`."""
     device: Annotated[list[Name], Before(listed), Limits(1)] | None = None
-    """For `expand`: free devices that are added."""
+    """For `expand`: free devices to add."""
     size: Capacity | None = None
     """For `expand`: the new capacity."""
     move_volume: Selected | None = None
-    """VMs of which one volume moves to the datastore in `to`."""
+    """VMs that each have one volume moved to the datastore in `to`."""
     volume: Annotated[Whole, Limits(0)] | None = None
     """For `move_volume`: index of the volume. Default: `0`."""
     to: Annotated[list[Name], Before(listed), Limits(1)] | None = None
@@ -151,23 +151,25 @@ class HypothesisEntry(Entry):
     name: str | None = None
     """Name of the hypothesis in reports. Default: its condition."""
     that: Written
-    """A condition on a figure that is measured repeatedly, such as `vms_running_share >= 95%`."""
+    """A condition on a measurement that is sampled repeatedly, such as `vms_running_share >=
+    95%`."""
     when: Annotated[When, Parsed(_when, one_of(When))] = When.EDGE
-    """Time at which the condition must hold: at the `start`, at the `end`, at both (`edge`), at
-    every measurement (`continuous`), or while a fault lasts (`on-chaos`)."""
+    """When the condition must be met: at the `start`, at the `end`, at both (`edge`), at every
+    sample (`continuous`), or while a fault is active (`on-chaos`)."""
     tolerance: DurationOrZero = 0.0
-    """Time for which the condition may fail without interruption before that counts."""
+    """How long the condition may fail continuously before that counts as a failure."""
 
 
 class CheckEntry(Entry):
-    """A command among the clients at the end."""
+    """A command that runs alongside the clients at the end."""
 
     name: Name
     """Name of the check."""
     run: ClientCommand
-    """The command as a list of words. It runs among the clients, and is expected to exit with 0."""
+    """The command, as a list of words. It runs alongside the clients, and is expected to exit with
+    0."""
     timeout: Duration = 30.0
-    """Time after which the check has failed."""
+    """How long the check may run before it fails."""
 
 
 def _one_line(value: str) -> str:
@@ -185,66 +187,66 @@ class ExperimentFile(Entry):
     """The whole file. The keys in ``REPLACING`` are checked with the datacenter."""
 
     experiment: Name
-    """Name of the experiment. Default: the name of the file without its ending."""
+    """Name of the experiment. Default: the file name without its extension."""
     question: Annotated[str, After(_one_line), Limits(1)]
-    """The question that the experiment answers, in one sentence. Reports begin with it."""
+    """The question that the experiment answers, in one sentence. Reports start with it."""
     scenario: str | None = None
     """Name of a packaged datacenter, such as `demo`. An experiment needs `scenario` or
     `datacenter`."""
     datacenter: str | None = None
-    """Path of a datacenter file, relative to the folder of this file."""
+    """Path to a datacenter file, relative to this file's folder."""
     datasets: str | None = None
-    """Folder with the traces of the datacenter. Default: the folder of the datacenter file."""
+    """Folder with the datacenter's traces. Default: the datacenter file's folder."""
     clients: Any = None
-    """Replaces `clients` of the datacenter file. Default: as in that file."""
+    """Replaces `clients` in the datacenter file. Default: as in that file."""
     clusters: Any = None
-    """Replaces `clusters` of the datacenter file. Default: as in that file."""
+    """Replaces `clusters` in the datacenter file. Default: as in that file."""
     guest_clusters: Any = None
-    """Replaces `guest_clusters` of the datacenter file. Default: as in that file."""
+    """Replaces `guest_clusters` in the datacenter file. Default: as in that file."""
     heartbeat: Any = None
-    """Replaces `heartbeat` of the datacenter file. Default: as in that file."""
+    """Replaces `heartbeat` in the datacenter file. Default: as in that file."""
     hosts: Any = None
-    """Replaces `hosts` of the datacenter file. Default: as in that file."""
+    """Replaces `hosts` in the datacenter file. Default: as in that file."""
     platform: Any = None
-    """Replaces `platform` of the datacenter file. Default: as in that file."""
+    """Replaces `platform` in the datacenter file. Default: as in that file."""
     vms: Any = None
-    """Replaces `vms` of the datacenter file. Default: as in that file."""
+    """Replaces `vms` in the datacenter file. Default: as in that file."""
     networks: Any = None
-    """Replaces `networks` of the datacenter file. Default: as in that file."""
+    """Replaces `networks` in the datacenter file. Default: as in that file."""
     probes: Any = None
-    """Replaces `probes` of the datacenter file. Default: as in that file."""
+    """Replaces `probes` in the datacenter file. Default: as in that file."""
     security_groups: Any = None
-    """Replaces `security_groups` of the datacenter file. Default: as in that file."""
+    """Replaces `security_groups` in the datacenter file. Default: as in that file."""
     services: Any = None
-    """Replaces `services` of the datacenter file. Default: as in that file."""
+    """Replaces `services` in the datacenter file. Default: as in that file."""
     traffic: Any = None
-    """Replaces `traffic` of the datacenter file. Default: as in that file."""
+    """Replaces `traffic` in the datacenter file. Default: as in that file."""
     seed: Annotated[Whole, Limits(0)] = 1
-    """Seed of everything that is random, including the choice of targets."""
+    """Seed for everything random, including the choice of targets."""
     settle: DurationOrZero = 30.0
-    """Time between the moment when all VMs run and the first measurement."""
+    """How long to wait after all VMs are running before taking the first sample."""
     duration: Duration
-    """Time from the first measurement to the last."""
+    """Time from the first sample to the last."""
     look: Duration = 1.0
-    """Time between two measurements."""
+    """Time between samples."""
     hypotheses: list[Annotated[HypothesisEntry, Before(_hypothesis, WrittenCondition)]] = []
-    """Conditions on the steady state, which are measured before, during or after the faults. A
-    condition alone is enough."""
+    """Conditions on the steady state, checked before, during or after the faults. An entry can be
+    just a condition."""
     faults: list[FaultEntry] = []
-    """Faults that are injected."""
+    """Faults to inject."""
     random_faults: bool = False
-    """Adds the random faults of the datacenter file, or else the usual random faults."""
+    """Adds the datacenter file's random faults, or the default ones if it doesn't define any."""
     orders: list[OrderEntry] = []
-    """Requests of an operator during the experiment."""
+    """Operations that an operator runs during the experiment."""
     aborts: list[Written] = []
-    """Conditions that end the experiment as soon as one of them holds, such as
-    `hosts_normal <= 2`."""
+    """Conditions that abort the experiment as soon as one of them is met, such as `hosts_normal <=
+    2`."""
     expectations: list[Written] = []
-    """Conditions on the outcome, such as `downtime_s <= 1m`. They are judged at the end. Without
-    any conditions, the experiment tells what happened."""
+    """Conditions on the outcome, such as `downtime_s <= 1m`. They are checked at the end. Without
+    any conditions, the experiment just reports what happened."""
     live_expectations: list[Written] = []
-    """Conditions for a launched datacenter, whose processes also wait for a processor. There they
-    replace the `expectations` on the same figure and VMs."""
+    """Conditions for a live datacenter, whose processes also have to wait for a CPU. There, they
+    replace the `expectations` on the same measurement and VMs."""
     checks: list[CheckEntry] = []
     """Commands that check real programs at the end. See `fusion docs programs`."""
 

@@ -93,8 +93,8 @@ async def added_clients(
     except grpc.aio.AioRpcError as failure:
         why = reason_of(failure, "its gateway")
         raise Refused(
-            f"the running datacenter accepted no more clients: {why}; shut it down with 'fusion "
-            "down', so that the experiment launches its own"
+            f"the running datacenter refused additional clients: {why}; shut it down with 'fusion "
+            "down' so that the experiment can launch its own"
         ) from failure
     try:
         yield (*(row for row in choice.rows if row >= 0), *added)

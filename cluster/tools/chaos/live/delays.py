@@ -56,8 +56,8 @@ def silences_in(run: Run, silences: Iterable[Silence]) -> Iterator[str]:
     for machine, from_s, until_s in silences:
         is_before_end = from_s - run.began_s < run.lasted_s + run.epilogue_s
         if is_before_end and (until_s is None or until_s > run.began_s):
-            end = "on" if until_s is None else f"to {_instant(until_s - run.began_s)}"
-            yield f"machine {machine} did not answer from {_instant(from_s - run.began_s)} {end}"
+            end = "onwards" if until_s is None else f"to {_instant(until_s - run.began_s)}"
+            yield f"machine {machine} wasn't responding from {_instant(from_s - run.began_s)} {end}"
 
 
 def late_faults_in(run: Run, delays: Delays, heartbeat_s: float) -> Iterator[str]:
@@ -68,7 +68,7 @@ def late_faults_in(run: Run, delays: Delays, heartbeat_s: float) -> Iterator[str
     for until_s, late_s in delays:
         if late_s > heartbeat_s and until_s > run.began_s:
             took, at = format_duration(round(late_s, 1)), _instant(until_s - late_s - run.began_s)
-            yield f"an order to begin or heal a fault took {took} at {at}"
+            yield f"a command to inject or heal a fault took {took} at {at}"
 
 
 def stalls_in(run: Run, delays: Mapping[str, Delays], heartbeat_s: float) -> Iterator[str]:
@@ -77,7 +77,7 @@ def stalls_in(run: Run, delays: Mapping[str, Delays], heartbeat_s: float) -> Ite
         for from_s, late_s in _unexplained(run, found, heartbeat_s):
             if late_s > heartbeat_s:
                 took = format_duration(round(late_s, 1))
-                yield f"{name} did not run for {took} at {_instant(from_s)}"
+                yield f"{name} stalled for {took} at {_instant(from_s)}"
 
 
 def delays_behind(
@@ -91,7 +91,9 @@ def delays_behind(
     added_s = sum(heapq.nlargest(_HOPS, longest_s))
     failed = [each for each in verdict.findings if each.judgement is Judgement.FAIL]
     if failed and all(_holds_without(added_s, each) for each in failed):
-        yield f"late processes may have added {format_duration(round(added_s, 2))} to a time"
+        yield (
+            f"process delays may have added {format_duration(round(added_s, 2))} to a measured time"
+        )
 
 
 def _holds_without(added_s: float, finding: Finding) -> bool:

@@ -63,10 +63,10 @@ from fusion.chaos.experiment.verdict import judge
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
 
-NOT_DONE = "It could not be carried out"
+NOT_DONE = "The experiment could not be run"
 
 #: A run that does not take place, since a foreign fault has decided the verdict.
-_LEFT_OUT = Run((), {}, aborted="It was left out because of a foreign fault.")
+_LEFT_OUT = Run((), {}, aborted="The run was skipped because someone else injected a fault.")
 
 
 def difference(loaded: Loaded, running: PresentDatacenter) -> str:
@@ -260,7 +260,7 @@ async def _run_once(
         zero_s = run.began_s if run.looks else began_s
         return replace(run, began_s=zero_s, foreign_faults=await foreign.met(zero_s))
     except FusionError as problem:
-        why = f"{NOT_DONE}: the faults of the datacenter could not be read: {problem}."
+        why = f"{NOT_DONE}: the datacenter's faults could not be read: {problem}."
         return replace(run, aborted=run.aborted or why)
 
 
@@ -276,7 +276,7 @@ async def _measure_and_check(
         run = await _with_waits(run, before_s, state, clock, context.datacenter)
         found = await violations_of_sites(context.datacenter, context.network, context.clock)
     except FusionError as problem:
-        why = "It was interrupted." if context.interrupted() else f"{NOT_DONE}: {problem}."
+        why = "The run was interrupted." if context.interrupted() else f"{NOT_DONE}: {problem}."
         return Run((), {}, aborted=why)
     outcomes = {**run.outcomes, "violations": float(len(found))}
     return replace(run, outcomes=outcomes, violations=found)

@@ -83,9 +83,9 @@ def _overfull(status: vrm_pb2.Status, hosts: Sequence[Host]) -> Iterator[str]:
     after_failovers = {spec.name: spec.restart_memory_bytes for spec in specs}
     for host in hosts:
         if host.cpu_used_mhz > host.cpu_capacity_mhz * (1 + SLACK):
-            yield f"host {host.name} grants more CPU than it has"
+            yield f"host {host.name} is granting more CPU than it has"
         if host.memory_used_bytes > after_failovers.get(host.name, host.memory_bytes):
-            yield f"host {host.name} grants more memory than it has"
+            yield f"host {host.name} is granting more memory than it has"
 
 
 def _misplaced(status: vrm_pb2.Status, holding: HostsOfVms) -> Iterator[str]:

@@ -35,14 +35,15 @@ async def check_sites(run: RunState) -> None:
     if not status.answers:
         raise Refused(
             f"{datacenter.second_site.datacenter.name}, the second site of the running datacenter "
-            f"{run.datacenter}, does not answer; after 'fusion down', both are launched"
+            f"{run.datacenter}, is not responding; run 'fusion down' first, and both sites will "
+            "be launched"
         )
     served = {group.name for group in status.groups if group.seat.role == SiteRole.SERVING}
     for group in datacenter.site_groups:
         if group.name not in served:
             raise Refused(
-                f"the running datacenter {run.datacenter} does not serve group {group.name}; "
-                f"'fusion site fail-back {group.name}' returns it"
+                f"the running datacenter {run.datacenter} isn't serving group {group.name}; move "
+                f"it back with 'fusion site fail-back {group.name}'"
             )
 
 
@@ -58,7 +59,7 @@ async def violations_of_sites(
     found += tuple(f"at {name}: {each}" for each in await violations(there, clock))
     grouped = {vm for group in (await _status(network)).groups for vm in group.vms}
     twice = grouped & await _running(network) & await _running(there)
-    return (*found, *(f"VM {vm} runs at both sites" for vm in sorted(twice)))
+    return (*found, *(f"VM {vm} is running at both sites" for vm in sorted(twice)))
 
 
 async def _status(network: Network) -> sites_pb2.SitesStatus:
@@ -66,7 +67,7 @@ async def _status(network: Network) -> sites_pb2.SitesStatus:
     try:
         status: sites_pb2.SitesStatus = await stub.GetSites(request, timeout=ANSWER_S)
     except grpc.aio.AioRpcError as failure:
-        raise FusionError("the VRM of the first site does not answer") from failure
+        raise FusionError("the first site's VRM is not responding") from failure
     return status
 
 
@@ -75,5 +76,7 @@ async def _running(network: Network) -> set[str]:
     try:
         answer = await VrmStub(network.channel(VRM)).ListVms(query, timeout=ANSWER_S)
     except grpc.aio.AioRpcError as failure:
-        raise FusionError("the invariants could not be checked: a VRM does not answer") from failure
+        raise FusionError(
+            "the invariants could not be checked: a VRM is not responding"
+        ) from failure
     return {vm.spec.name for vm in answer.vms if vm.state == common_pb2.VM_STATE_RUNNING}

@@ -59,7 +59,7 @@ class ObservedGuests:
         record = await self.read()
         unlisted = ((vm, host) for vm, host in seen if host not in record.hosts_of.get(vm, ()))
         missing = (pair for pair in unlisted if not _was_lost_on_the_way(*pair, record))
-        return record, next((f"it has no entry of {vm} on {host}" for vm, host in missing), "")
+        return record, next((f"it has no entry for {vm} on {host}" for vm, host in missing), "")
 
     async def working(self, vms: Sequence[VmSample], limit_s: float) -> dict[str, bool]:
         """Return whether guests work, for those of which the record has more than the VRM.

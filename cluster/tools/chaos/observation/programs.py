@@ -74,8 +74,10 @@ class ExperimentPrograms:
             waited_s = self._clock.now() - began_s
             failed = [guest for guest in unready if self._stays_off(guest)]
             if failed or self._interrupted() or waited_s > READY_S:
-                why = self._explain((failed or unready)[0]) if unready else "a probe has not ended"
-                raise FusionError(f"after {waited_s:.0f} s {why}")
+                why = (
+                    self._explain((failed or unready)[0]) if unready else "a probe hasn't finished"
+                )
+                raise FusionError(f"after {waited_s:.0f} s, {why}")
             await self._clock.sleep(_LOOK_S)
 
     async def begin(self) -> None:
@@ -116,7 +118,7 @@ class ExperimentPrograms:
             for it in checks
             if it.exit_code is not None
         }
-        aborted = run.aborted or ("It was interrupted." if self._interrupted() else "")
+        aborted = run.aborted or ("The run was interrupted." if self._interrupted() else "")
         return replace(run, programs=evidence, outcomes=run.outcomes | codes, aborted=aborted)
 
     async def _check(self, check: CheckSpec) -> CheckResult:
@@ -186,7 +188,7 @@ class ExperimentPrograms:
                 if lasts_s and self._interrupted():
                     return None
                 if self._clock.now() > until_s:
-                    raise SupervisorGone("the program supervisor does not answer")
+                    raise SupervisorGone("the program supervisor is not responding")
                 await self._clock.sleep(_POLL_S)
                 with suspend_guard():
                     call.read(wait=False)

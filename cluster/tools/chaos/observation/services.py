@@ -82,7 +82,7 @@ class ObservedServices:
         services, reader = self._datacenter.services, self._reader
         await self.read(time_limit_s)
         if reader is not None and not reader.was_answered:
-            raise FusionError("the gateway has not sent the states of services")
+            raise FusionError("the gateway hasn't sent the service states")
         ours, theirs = checksums(services), reader.checksums if reader else {}
         lacking = dict.fromkeys(name for name in ours if ours[name] != theirs.get(name))
         shared = reader.history if reader else ServiceHistory()

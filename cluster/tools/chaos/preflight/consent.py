@@ -22,8 +22,8 @@ def check_programs(loaded: Loaded) -> None:
     if not loaded.run_programs:
         lines = "".join(f"\n  {line}" for line in command_lines(loaded))
         raise Refused(
-            f"experiment {loaded.experiment.name} has programs, which would run with your rights; "
-            f"add {permission.OPTION} if you trust its files. It would run:{lines}"
+            f"experiment {loaded.experiment.name} has programs, which would run with your "
+            f"permissions; add {permission.OPTION} if you trust its files. It would run:{lines}"
         )
     permission.check_programs(loaded.datacenter, allowed=True)
     _check_links(loaded)
@@ -32,7 +32,7 @@ def check_programs(loaded: Loaded) -> None:
         if not permission.is_installed(check.run, check.folder, path):
             raise Refused(
                 f"check {check.name} needs the program {permission.quoted(check.run[:1])}, which "
-                "is missing or not executable; install it, or write its path"
+                "is missing or not executable; install it, or specify its path"
             )
 
 
@@ -58,7 +58,7 @@ def check_no_programs(loaded: Loaded, what: str) -> None:
     """Raise ``Refused`` if ``loaded`` has programs; ``what`` would run it under many seeds."""
     if loaded.datacenter.programs is not None:
         raise Refused(
-            f"{what}: {loaded.experiment.name} has real programs, which need real time and the "
-            f"machine for themselves; run one seed at a time, with 'fusion chaos run "
+            f"{what}: {loaded.experiment.name} has real programs, which run in real time and need "
+            "the machine to themselves; run one seed at a time with 'fusion chaos run "
             f"{loaded.source} {permission.OPTION} --seed N'"
         )

@@ -135,7 +135,7 @@ def _effects(run: Run, *, is_told: bool) -> Iterator[Remark]:
     if run.looks and not is_told:
         yield Remark("effect", what_became_of_vms(run))
     if run.late_fates:
-        epilogue = f"in the epilogue of {format_span(run.epilogue_s)}"
+        epilogue = f"in the {format_span(run.epilogue_s)} epilogue"
         yield Remark("later", f"{epilogue}, {format_fates(run.late_fates)}")
     if is_told and run.why_no_epilogue:
         yield Remark("later", run.why_no_epilogue)
@@ -162,12 +162,12 @@ def _still_down(account: OutageAccount, *, is_brief: bool) -> Remark:
 
 def format_fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
     """Return ``host_crash of h1 at 10s for 1m``; a random fault is not ``planned``."""
-    text = f"{fault.kind} of {format_names(fault.targets, MOST_NAMED) or 'nothing'}"
+    text = f"{fault.kind} on {format_names(fault.targets, MOST_NAMED) or 'nothing'}"
     if planned is not None:
         if planned.targets.count or planned.targets.share:
-            text += " (by the seed)"
+            text += " (chosen at random)"
         if planned.peers is not None and fault.peers:
-            text += f" (peers {format_names(fault.peers, MOST_NAMED)})"
+            text += f" (peers: {format_names(fault.peers, MOST_NAMED)})"
         text += planes_and_direction(planned)
     text += f" at {format_span(fault.began_s)}"
     has_ended = math.isfinite(fault.ended_s) and not fault.to_the_end
@@ -183,8 +183,10 @@ def planes_and_direction(fault: PlannedFault) -> str:
     links = fault.parameters
     if not isinstance(links, LinkFault):
         return ""
-    planes = "" if {*links.planes} >= {*PLANES} else f" (planes {', '.join(links.planes)})"
-    return planes + ("" if links.direction is Direction.BOTH else f" (direction {links.direction})")
+    planes = "" if {*links.planes} >= {*PLANES} else f" (planes: {', '.join(links.planes)})"
+    return planes + (
+        "" if links.direction is Direction.BOTH else f" (direction: {links.direction})"
+    )
 
 
 def _other_findings(

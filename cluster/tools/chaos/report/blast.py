@@ -22,8 +22,8 @@ def blast_radius(blast: BlastRadius) -> Markup:
         "div",
         _part("Affected as planned", "struck", both),
         _part("Affected through their hosts", "carried", with_hosts) if with_hosts else None,
-        _part("Could have been hit, but were not", "spared", spared),
-        _part("Affected, but not planned", "beyond", beyond),
+        _part("At risk, but not affected", "spared", spared),
+        _part("Affected unexpectedly", "beyond", beyond),
         class_="blast",
     )
 

@@ -17,7 +17,7 @@ def remarks_on_part(part: EstatePart) -> tuple[Remark, ...]:
     if not part.left_out:
         return ()
     others = format_count(len(part.left_out), "unaffected cluster")
-    left_out = f"left out {others} ({some_of(part.left_out, _NAMED)})"
+    left_out = f"skipped {others} ({some_of(part.left_out, _NAMED)})"
     return (Remark("simulated", f"{only_in(part)}; {left_out}; --exact simulates all"),)
 
 
@@ -28,7 +28,7 @@ def only_in(part: EstatePart) -> str:
 
 def explain_whole(part: EstatePart) -> str:
     """Return a sentence on why a large estate ran whole; empty if there is nothing to explain."""
-    return part.why_whole and f"All clusters were simulated, since {part.why_whole}."
+    return part.why_whole and f"All clusters were simulated because {part.why_whole}."
 
 
 def part_note(part: EstatePart) -> Markup | None:

@@ -24,7 +24,7 @@ def protection_rows(spans: Sequence[Span]) -> list[Row]:
 def others(spans: Sequence[Span]) -> str:
     """Return a sentence about the VMs without a row."""
     quiet = len({span.entity for span in spans}) - len(protection_rows(spans))
-    return f"{format_count(quiet, 'other')} protected all the time" if quiet else ""
+    return f"{format_count(quiet, 'other')} protected throughout" if quiet else ""
 
 
 def key_of_protection(spans: Sequence[Span]) -> list[Markup]:
@@ -37,6 +37,6 @@ def key_of_protection(spans: Sequence[Span]) -> list[Markup]:
 
 def _bar(span: Span) -> Bar:
     lasted, began = format_seconds(span.to_s - span.from_s), format_seconds(span.from_s)
-    title = f"{span.entity} {span.state} for {lasted}, from {began}"
+    title = f"{span.entity} {span.state} for {lasted}, starting at {began}"
     words = "" if span.state == PROTECTED else span.state
     return Bar(span.from_s, span.to_s, _STYLES[span.state], title, words)

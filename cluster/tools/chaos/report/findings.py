@@ -79,7 +79,7 @@ def _finding(finding: Finding, sentence: str) -> Markup:
             "measured",
             format_measured(value, condition) if key.unit == "share" else key.shown(value),
         ),
-        ("bound", format_bound(condition)),
+        ("limit", format_bound(condition)),
         ("without faults", key.shown(finding.control)),
     )
     return element(

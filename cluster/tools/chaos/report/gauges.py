@@ -71,7 +71,7 @@ def _lane(axis: TimeAxis, evidence: Evidence, key: FigureKey) -> Markup:
         element("span", key.title, title=key.meaning),
         element("small", values),
         element("small", error) if (error := approximation_of(key, evidence.run)) else None,
-        [element("small", f"bound {format_bound(condition)}") for condition in found],
+        [element("small", f"limit {format_bound(condition)}") for condition in found],
     ]
     ticks = [(0.0, "0"), (highest, short_value(key, highest))] if highest else [(0.0, "0")]
     drawn = curves(

@@ -73,7 +73,7 @@ def _remedies(lines: Sequence[str]) -> Markup:
         for is_code, group in groupby(lines, key=lambda line: line.startswith(" "))
     ]
     is_tested = any(line.startswith(PASSES) for line in lines)
-    heading = element("h2", "Tested fix" if is_tested else "What may help")
+    heading = element("h2", "Tested fix" if is_tested else "What might help")
     return element("div", heading, parts, class_="remedies")
 
 
@@ -105,7 +105,7 @@ def _tiles(evidence: Evidence) -> Iterator[Markup]:
     if finding is not None and finding.value is not None:
         condition = finding.condition
         value = format_measured(finding.value, condition)
-        note = [badge(finding.judgement), f" bound {format_bound(condition)}"]
+        note = [badge(finding.judgement), f" limit {format_bound(condition)}"]
         if left_out := left_out_vms(condition.figure, run):
             note.append(f"; {left_out}")
         yield _tile(FigureKey.of(condition).title, value, note, f"decided {finding.judgement}")
@@ -122,7 +122,7 @@ def _tiles(evidence: Evidence) -> Iterator[Markup]:
         since = "from the first fault to the platform's first error"
         yield _tile("Time to alarm", format_seconds(alarm_s), since)
     if (alert := first_alert(run)) and (alert_s := alerted_after_s(run)) is not None:
-        until = f"until {alert.name} of {alert.of} fired"
+        until = f"until {alert.name} fired for {alert.of}"
         yield _tile("Time to alert", format_seconds(alert_s), until)
 
 

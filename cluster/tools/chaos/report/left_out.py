@@ -15,15 +15,15 @@ from fusion.units import format_count, format_duration
 def notes_on_shortcuts(evidence: Evidence) -> Iterator[str]:
     """Yield sentences on exact repetitions, and on what the run and the control have left out."""
     run, control = evidence.run, evidence.control
-    for name, each in (("run", run), ("control", control)):
+    for name, each in (("run", run), ("control run", control)):
         if each.why_repeated:
-            yield f"The {name} was repeated without shortcuts, since {each.why_repeated}."
+            yield f"The {name} was repeated without shortcuts because {each.why_repeated}."
     if run.left_out is not None and (taken := _shortcuts_of(run)):
-        yield f"Shortcuts: {taken}; --exact takes none."
+        yield f"Shortcuts: {taken}. Use --exact to disable them."
         if run.left_out.not_skipped:
-            yield f"Not skipped: {format_obstacles(run.left_out.not_skipped[:NAMED])}."
+            yield f"Time simulated in full: {format_obstacles(run.left_out.not_skipped[:NAMED])}."
     if taken := _shortcuts_of(control):
-        yield f"Shortcuts of the control: {taken}."
+        yield f"Shortcuts in the control run: {taken}."
 
 
 def _shortcuts_of(run: Run) -> str:
@@ -33,11 +33,11 @@ def _shortcuts_of(run: Run) -> str:
         return ""
     clauses = []
     if left_out.skips:
-        clauses.append(f"{format_duration(round(left_out.skipped_s))} of quiet time were skipped")
+        clauses.append(f"{format_duration(round(left_out.skipped_s))} of quiet time was skipped")
     if left_out.spared_requests:
         requests = format_count(left_out.spared_requests, "request")
         verb = "was" if left_out.spared_requests == 1 else "were"
-        clauses.append(f"{requests} with a sure answer {verb} not sent")
+        clauses.append(f"{requests} with a known outcome {verb} not sent")
     return ", and ".join(clauses)
 
 
@@ -54,4 +54,4 @@ def approximation_of(key: FigureKey, run: Run) -> str:
     error = run.left_out.errors.get(str(key), 0.0) if run.left_out else 0.0
     if not error:
         return ""
-    return "approximated" if math.isinf(error) else f"approximated, within {key.shown(error)}"
+    return "approximate" if math.isinf(error) else f"approximate, error up to {key.shown(error)}"

@@ -34,10 +34,10 @@ def many_page(
     ``runs`` is the command that shows the runs. ``leads`` are answers of single seeds, by title.
     """
     trials = campaign.trials
-    names = " or ".join(dict.fromkeys(each.name for each in trials))
+    names = " vs ".join(dict.fromkeys(each.name for each in trials))
     alone = len(trials) == 1
-    question = trials[0].question if alone else f"What differs: {names}?"
-    kicker = f"Chaos experiment{'' if alone else 's'} under {campaign.seeds}"
+    question = trials[0].question if alone else f"Comparison: {names}"
+    kicker = f"Chaos experiment{'' if alone else 's'} with {campaign.seeds}"
     answers = [section(title, lead(answer)) for title, answer in (leads or {}).items()]
     results = section("Results", [part_note(campaign.part), overview(campaign)])
     return document(
@@ -48,16 +48,16 @@ def many_page(
         [answers, results] if alone else [results, answers],
         [timers_note(timers, name) for name, timers in campaign.timers.items()],
         charts(trials),
-        section("In detail", [_differences(campaign), _table(trials)]),
-        section("To see the runs", element("pre", element("code", runs), tabindex="0"))
+        section("Details", [_differences(campaign), _table(trials)]),
+        section("View the runs", element("pre", element("code", runs), tabindex="0"))
         if runs
         else None,
-        section("To repeat it", provenance(campaign.command, campaign.versions or {})),
+        section("How to reproduce", provenance(campaign.command, campaign.versions or {})),
     )
 
 
 def _interrupted(campaign: ReportedCampaign) -> Markup:
-    sentence = f"It was interrupted after {campaign.seeds.removesuffix(', interrupted')}."
+    sentence = f"Interrupted after {campaign.seeds.removesuffix(', interrupted')}."
     return element(
         "div",
         badge(Judgement.ABORTED, "Interrupted"),
@@ -81,7 +81,7 @@ def _differences(campaign: ReportedCampaign) -> Markup | None:
     rows: list[Cells] = [
         (
             (key := FigureKey.parsed(each.key)).title,
-            f"{each.other} less {each.base}",
+            f"{each.other} minus {each.base}",
             str(len(each.seeds)),
             key.shown_difference(each.mean),
             interval_words(key.shown_difference, each.interval),
@@ -89,7 +89,7 @@ def _differences(campaign: ReportedCampaign) -> Markup | None:
         )
         for each in differences
     ]
-    headings = ("Figure", "Difference", "#Seeds", "#Mean", "#Interval", "Significant")
+    headings = ("Measurement", "Difference", "#Seeds", "#Mean", "#Interval", "Significant")
     return folded_table(
         "Differences on the same seeds", format_count(len(rows), "difference"), headings, rows
     )
@@ -113,8 +113,8 @@ def _table(trials: Sequence[Trials]) -> Markup | None:
             for each in trial.distributions
             if each.key == key
         ]
-    headings = ("Figure", "Experiment", "#Seeds", "#Mean", "#Interval", *_PERCENTILES.values())
-    return folded_table("All figures", format_count(len(keys), "figure"), headings, rows)
+    headings = ("Measurement", "Experiment", "#Seeds", "#Mean", "#Interval", *_PERCENTILES.values())
+    return folded_table("All measurements", format_count(len(keys), "measurement"), headings, rows)
 
 
 def interval_words(shown: Callable[[float], str], interval: Interval) -> str:

@@ -28,10 +28,10 @@ MOVED = "moved"
 _STYLES = {
     "moved": "on request",
     "evacuated": "to evacuate a host",
-    "balanced": "by balancing or power management",
+    "balanced": "by DRS or DPM",
     "unmoved": "did not move",
 }
-_SWITCHES = {"power-on": ("coming", "switched on"), "power-off": ("off", "switched off")}
+_SWITCHES = {"power-on": ("coming", "powered on"), "power-off": ("off", "powered off")}
 
 
 def migration_lanes(axis: TimeAxis, migrations: Sequence[ObservedMigration]) -> list[Markup]:
@@ -91,12 +91,12 @@ def _words(moved: ObservedMigration) -> str:
 def _title(moved: ObservedMigration) -> str:
     took = format_seconds(moved.ended_s - moved.began_s)
     paused = (
-        "pause unknown"
+        "downtime unknown"
         if moved.downtime_s is None
         else f"paused for {format_seconds(moved.downtime_s)}"
     )
     title = (
-        f"{moved.vm} from {moved.source} to {moved.destination}: {moved.outcome}, in {took}, "
+        f"{moved.vm} from {moved.source} to {moved.destination}: {moved.outcome} after {took}, "
         f"{paused}"
     )
     return f"{title}. Reason: {moved.why or moved.cause}"

@@ -66,13 +66,13 @@ def _of_fault(fault: ObservedFault, why: str) -> Iterator[Remark]:
         yield Remark("spared", fault.spared_links)
     if fault.further_hosts:
         hosts = format_names(fault.further_hosts, NAMED)
-        yield Remark("also struck", f"{hosts}, {SHARED_PROCESS}")
+        yield Remark("also affected", f"{hosts}, {SHARED_PROCESS}")
 
 
 def _overfilled(run: Run) -> Iterator[Remark]:
     if hosts := run.overfilled:
-        effect = "by restarts (restart_ratio); VMs there may become slower"
-        yield Remark("overfilled", f"memory of {format_names(hosts, NAMED)}, {effect}")
+        effect = "by restarts (restart_ratio); VMs there may slow down"
+        yield Remark("overfilled", f"memory on {format_names(hosts, NAMED)}, {effect}")
 
 
 def _unread_alerts(run: Run) -> Iterator[Remark]:
@@ -86,7 +86,7 @@ def _orders(run: Run, reasons: OrderReasons) -> Iterator[Remark]:
         if order.problem and not reasons.has_printed(order):
             yield Remark("order", f"{what} {reasons.remarks(order)}")
         elif order.warning:
-            yield Remark("order", f"{what} was done with a warning: {order.warning}")
+            yield Remark("order", f"{what} completed with a warning: {order.warning}")
 
 
 def _failed_checks(evidence: Evidence) -> Iterator[Remark]:

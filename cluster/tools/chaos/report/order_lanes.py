@@ -11,7 +11,7 @@ from cluster.files.reports.tables import Cells
 from fusion.chaos.experiment.evidence import OperatorRequest
 from fusion.chaos.experiment.formatting import format_seconds
 
-ORDERS = ("Order", "#Given", "#Ended", "Outcome")
+ORDERS = ("Operation", "#Requested", "#Finished", "Outcome")
 
 
 def order_lanes(axis: TimeAxis, orders: Sequence[OperatorRequest]) -> list[Markup]:

@@ -19,7 +19,7 @@ class OrderReasons:
     def once(self, text: str) -> str:
         """Return ``text`` without the reasons of orders that an earlier text had."""
         for order in self._failed:
-            if f"{order} {order.problem}" in text:
+            if f"'{order}' {order.problem}" in text:
                 if order in self._printed and order.refused:
                     text = text.replace(f": {order.refused}", "")
                 self._printed.add(order)

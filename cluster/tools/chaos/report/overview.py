@@ -54,7 +54,7 @@ def overview(campaign: ReportedCampaign) -> list[Child]:
         )
     notes += [sentence for trials in campaign.trials if (sentence := _not_passed(trials, campaign))]
     return [
-        _table("Figures", whole, campaign, found, _verdicts(campaign)),
+        _table("Measurements", whole, campaign, found, _verdicts(campaign)),
         [element("p", note, class_="note") for note in notes],
         element(
             "details",
@@ -88,7 +88,7 @@ def charts(trials: Sequence[Trials]) -> Markup | None:
     return section(
         "How the seeds differ",
         [legend(), drawn, by_class if classes else None],
-        "a chart for each figure, on demand",
+        "expand for a chart of each measurement",
     )
 
 
@@ -99,7 +99,7 @@ def _summary_of(keys: Sequence[FigureKey]) -> Markup:
 def _by_class(keys: Sequence[FigureKey]) -> str:
     """Return the title of the figures that only some VMs or services have."""
     of_services = any(FIGURES[key.figure].by is FigureScope.SERVICE for key in keys)
-    return f"By class of VMs{', and by service' if of_services else ''}"
+    return f"By VM class{' and service' if of_services else ''}"
 
 
 def _ranked(trials: Sequence[Trials]) -> list[FigureKey]:
@@ -151,7 +151,7 @@ def _not_passed(trials: Trials, campaign: ReportedCampaign) -> str:
     if not troubled:
         return ""
     of = f"{trials.name} did" if len(campaign.trials) > 1 else "Did"
-    return f"{of} not pass under seeds {format_names([*map(str, troubled)], _MOST_SEEDS_NAMED)}."
+    return f"{of} not pass with seeds {format_names([*map(str, troubled)], _MOST_SEEDS_NAMED)}."
 
 
 def _table(

@@ -53,8 +53,8 @@ def page(evidence: Evidence, shown: str = "", remedies: Sequence[str] = ()) -> M
         logs(run),
         section("Recovery at another site", site_recoveries(run)) if run.site_recoveries else None,
         section("Blast radius", blast_radius(evidence.blast)),
-        section("In detail", tables(evidence)),
-        section("To repeat it", provenance(evidence.command, _facts(evidence))),
+        section("Details", tables(evidence)),
+        section("How to reproduce", provenance(evidence.command, _facts(evidence))),
         timers_note(evidence.timers),
         _notes(evidence),
         _simulation_details(evidence),
@@ -65,7 +65,7 @@ def _notes(evidence: Evidence) -> Markup | None:
     run = evidence.run
     notes = [*(run.programs.remarks() if run.programs else ()), explain_waits(run)]
     if run.alerts is None and run.faults and not run.why_no_alerts:
-        notes.append("Without Prometheus, alerts are unknown.")
+        notes.append("Alerts weren't recorded because the run didn't use Prometheus.")
     text = " ".join(filter(None, notes))
     return element("p", text, class_="note explained") if text else None
 
@@ -87,7 +87,7 @@ def _simulation_details(evidence: Evidence) -> Markup | None:
 
 
 def _link(address: str) -> Markup | None:
-    text = "See the datacenter second by second"
+    text = "Replay the run second by second"
     return element("p", element("a", text, href=address, class_="button")) if address else None
 
 
@@ -100,7 +100,7 @@ def _ended(evidence: Evidence) -> str:
 
 
 def _facts(evidence: Evidence) -> dict[str, str]:
-    digest = {"Digest of the trace": evidence.digest} if evidence.digest else {}
+    digest = {"Trace digest": evidence.digest} if evidence.digest else {}
     sources = evidence.experiment.sources.items()
     return {
         "Experiment": evidence.experiment.name,

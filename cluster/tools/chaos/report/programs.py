@@ -48,7 +48,7 @@ def program_lanes(axis: TimeAxis, programs: ProgramEvidence | None) -> list[Mark
     logs = [marks(axis, vm, [*_marks(vm, programs, axis)]) for vm in writers]
     return [
         group("Programs", rows_as_lanes(axis, rows, "program"), key=key),
-        group("Logs of the programs", logs, "point at a mark for its lines"),
+        group("Program logs", logs, "hover over a mark to see its lines"),
     ]
 
 
@@ -61,7 +61,10 @@ def _states(vm: str, programs: ProgramEvidence, end_s: float) -> Iterator[Bar]:
             if (state := _AFTER.get(event.kind, working)) != changes[-1][1]:
                 changes.append((min(event.at_s, end_s), state))
     for (from_s, state), (to_s, _) in zip(changes, [*changes[1:], (end_s, "")], strict=True):
-        title = f"{vm} {state} from {format_seconds(from_s)} for {format_seconds(to_s - from_s)}"
+        title = (
+            f"{vm} {state} for {format_seconds(to_s - from_s)}, starting at "
+            f"{format_seconds(from_s)}"
+        )
         yield Bar(
             from_s, to_s, _STYLES[state], title, "" if state in ("ready", "paused") else state
         )
@@ -104,10 +107,10 @@ def logs(run: Run) -> Markup | None:
         return None
     told = [
         *(
-            (it.began_s, "fault", f"{it.name} begins: {_of(it.kind, it.targets)}")
+            (it.began_s, "fault", f"{it.name} injected: {_of(it.kind, it.targets)}")
             for it in shown_faults(run)
         ),
-        *((it.ended_s, "fault", f"{it.name} ends") for it in shown_faults(run)),
+        *((it.ended_s, "fault", f"{it.name} healed") for it in shown_faults(run)),
         *((it.at_s, "order", str(it)) for it in run.orders),
         *((it.at_s, "platform", it.message) for it in run.events if not _is_twice(it.kind)),
         *((it.at_s, "supervisor", it.text) for it in programs.events),
@@ -117,15 +120,15 @@ def logs(run: Run) -> Markup | None:
     rows.sort(key=lambda row: row[0])
     cells = [(f"{at_s:.3f}s", source, text) for at_s, source, text in rows]
     note = format_count(len(programs.lines), "line")
-    note += f"; {programs.left_out:,} more are left out, repetitions first" * bool(
+    note += f"; {programs.left_out:,} more omitted, starting with repeated lines" * bool(
         programs.left_out
     )
     table = element("div", grid("Logs", ("#At", "Source", "What happened"), cells), class_="logs")
-    return section("Logs beside the events", table, note)
+    return section("Logs and events", table, note)
 
 
 def _of(kind: str, targets: tuple[str, ...]) -> str:
-    return f"{kind.replace('_', ' ')} of {', '.join(targets)}"
+    return f"{kind.replace('_', ' ')} on {', '.join(targets)}"
 
 
 def _is_twice(kind: str) -> bool:

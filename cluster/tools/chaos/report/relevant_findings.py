@@ -17,4 +17,4 @@ def relevant_findings(verdict: Verdict) -> tuple[tuple[Finding, ...], str]:
     left = len(verdict.findings) - len(failed)
     if not left:
         return failed, ""
-    return failed, f"The run ended before {format_count(left, 'finding')} could be judged."
+    return failed, f"The run ended before {format_count(left, 'finding')} could be evaluated."

@@ -45,7 +45,7 @@ def format_least(value_s: float, result: ServiceResult) -> str:
 def other_services(results: Sequence[ServiceResult]) -> str:
     """Return a sentence about the services that were never down or degraded."""
     quiet = sum(not (each.outages or each.degraded or each.unknown) for each in results)
-    return f"{format_count(quiet, 'other')} answered all the time" if quiet else ""
+    return f"{format_count(quiet, 'other')} up throughout" if quiet else ""
 
 
 def key_of_services(results: Sequence[ServiceResult]) -> list[Markup]:
@@ -96,4 +96,4 @@ def _when(step: OutagePeriod) -> str:
 
 
 def _whom(step: OutagePeriod) -> str:
-    return f" for {format_share(1.0 - step.share)} of the users" if step.share else ""
+    return f" for {format_share(1.0 - step.share)} of users" if step.share else ""

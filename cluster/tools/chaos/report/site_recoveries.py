@@ -12,12 +12,12 @@ from fusion.chaos.experiment.formatting import NOTHING, format_seconds
 #: Limit of the VMs that a row names.
 NAMED = 8
 
-_HEADINGS = ("#Step", "VMs", "#Started", "#Answered")
+_HEADINGS = ("#Step", "VMs", "#Started", "#Responding")
 
 _CAUSES = {
     RecoveryKind.PLANNED: "took over {} as planned",
     RecoveryKind.FORCED: "took over {} by force",
-    RecoveryKind.RESUMED: "started {} again, since the other site abandoned its failover",
+    RecoveryKind.RESUMED: "restarted {} because the other site abandoned its failover",
     RecoveryKind.TEST: "tested {}",
 }
 
@@ -31,17 +31,17 @@ def site_recoveries(run: Run) -> list[Markup]:
             (str(number), format_names(step.vms, NAMED), _at(step.started_s), _at(step.answered_s))
             for number, step in enumerate(recovery.steps, 1)
         ]
-        parts.append(grid(f"Starts of {recovery.group} at {recovery.site}", _HEADINGS, rows))
+        parts.append(grid(f"Startup of {recovery.group} at {recovery.site}", _HEADINGS, rows))
     return parts
 
 
 def _course(recovery: SiteRecovery) -> str:
-    cause = _CAUSES[RecoveryKind(recovery.kind)].format(f"the group {recovery.group}")
+    cause = _CAUSES[RecoveryKind(recovery.kind)].format(f"group {recovery.group}")
     began = f"At {format_seconds(recovery.began_s)}, {recovery.site} {cause}."
     if recovery.lasted_s is None:
-        return f"{began} Not all VMs answered: {recovery.problem or 'the run ended before'}."
+        return f"{began} Not all VMs responded: {recovery.problem or 'the run ended first'}."
     lasted, bound = format_seconds(recovery.lasted_s), format_seconds(recovery.bound_s)
-    return f"{began} All VMs answered after {lasted}; the calculated limit is {bound}."
+    return f"{began} All VMs were responding after {lasted}; the calculated limit is {bound}."
 
 
 def _loss(recovery: SiteRecovery, run: Run) -> str:
@@ -55,13 +55,13 @@ def _loss(recovery: SiteRecovery, run: Run) -> str:
     vms = {vm for step in recovery.steps for vm in step.vms}
     clients = [client for client in run.clients if client.vm in vms]
     if not clients or any(client.lost is None for client in clients):
-        return f"{copy} The loss could not be measured."
+        return f"{copy} Data loss could not be measured."
     lost = sum(client.lost or 0 for client in clients)
     if not lost:
-        return f"{copy} No acknowledged entry is missing."
+        return f"{copy} No acknowledged entries are missing."
     reach = format_seconds(max(client.lost_reach_s or 0.0 for client in clients))
     entries = "1 acknowledged entry is" if lost == 1 else f"{lost:,} acknowledged entries are"
-    return f"{copy} At the end, {entries} missing; the loss reaches back {reach}."
+    return f"{copy} At the end, {entries} missing, going back {reach}."
 
 
 def _at(instant_s: float | None) -> str:

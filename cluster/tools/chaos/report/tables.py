@@ -33,27 +33,27 @@ def tables(evidence: Evidence) -> list[Markup]:
     run = evidence.run
     made = [
         _table("Faults", "fault", _FAULTS, _faults(run)),
-        _table("Orders", "order", ORDERS, order_cells(run.orders)),
-        _table("Outcomes", "figure", _OUTCOMES, _outcomes(evidence)),
+        _table("Operations", "operation", ORDERS, order_cells(run.orders)),
+        _table("Outcomes", "measurement", _OUTCOMES, _outcomes(evidence)),
         _table("VMs that were down", "VM", _VMS, _vms(run)),
         _table("Services", "service", _SERVICES, _services(evidence)),
         _table("Clients", "client", _CLIENTS, _clients(run)),
         _table("Requests between VMs", "pair", _TRAFFIC, _traffic(run)),
         _table("Failovers", "failover", _FAILOVERS, _failovers(run)),
         _table("Migrations", "migration", _MIGRATIONS, _migrations(run)),
-        _table("Moves by balancing", "move", _MOVES, _moves(run)),
-        _table("Hosts switched by power management", "request", _SWITCHES, _switches(run)),
-        _table("Alerts of Prometheus", "alert", _ALERTS, _alerts(run)),
-        _table("Event trail", "event", _EVENTS, _events(run)),
+        _table("DRS migrations", "move", _MOVES, _moves(run)),
+        _table("DPM power actions", "request", _SWITCHES, _switches(run)),
+        _table("Prometheus alerts", "alert", _ALERTS, _alerts(run)),
+        _table("Event log", "event", _EVENTS, _events(run)),
     ]
     return [each for each in made if each is not None]
 
 
 # A heading that begins with # is that of a numeric column.
-_FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Until", "Observed", "Healed")
+_FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Started", "#Until", "Observed", "Healed")
 _VMS = ("VM", "#Downtime", "#Longest outage", "At the end")
-_OUTCOMES = ("Figure", "#This run", "#Without faults", "Meaning")
-_SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "#Availability", "Remarks")
+_OUTCOMES = ("Measurement", "#This run", "#Without faults", "Meaning")
+_SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "#Availability", "Notes")
 _CLIENTS = (
     "Client",
     "VM",
@@ -64,14 +64,14 @@ _CLIENTS = (
     "#Lost durable entries",
 )
 _TRAFFIC = ("Traffic", "From", "To", "#Requests", "#Answered", "#Longest gap")
-_FAILOVERS = ("VM", "From", "To", "Cause", "#Began", "#Took", "Why", "Outcome")
-_MIGRATIONS = ("VM", "From", "To", "#Began", "#Took", "#Paused", "Cause", "Outcome")
+_FAILOVERS = ("VM", "From", "To", "Cause", "#Started", "#Duration", "Why", "Outcome")
+_MIGRATIONS = ("VM", "From", "To", "#Started", "#Duration", "#Paused", "Cause", "Outcome")
 _MOVES = (
-    *("VM", "From", "To", "#Began", "Reason", "#Load of source", "#Load of destination"),
+    *("VM", "From", "To", "#Started", "Reason", "#Source load", "#Destination load"),
     *("#Deviation", "#Gain", "#Cost", "Outcome"),
 )
-_SWITCHES = ("Host", "Action", "#Began", "#Took", "Reason", "#Load of cluster", "Outcome")
-_ALERTS = ("Alert", "Of", "Severity", "#Active", "#Fired")
+_SWITCHES = ("Host", "Action", "#Started", "#Duration", "Reason", "#Cluster load", "Outcome")
+_ALERTS = ("Alert", "Object", "Severity", "#Active", "#Fired")
 _EVENTS = ("#At", "Severity", "Kind", "What happened")
 
 

@@ -65,8 +65,8 @@ _STYLES = {
 }
 #: Explanations of states whose names are not clear.
 _EXPLAINED = {
-    UNMEASURED: "not measured: the VRM did not answer",
-    "disconnected": "disconnected (silent)",
+    UNMEASURED: "not measured: the VRM wasn't responding",
+    "disconnected": "disconnected (not responding)",
 }
 #: States that give a host no row of its own: without the VRM, all hosts are not measured.
 _USUAL = frozenset({*HEALTHY_STATES, UNMEASURED})
@@ -87,7 +87,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
             rows_as_lanes(axis, [_fault(fault, axis) for fault in shown_faults(run)], "fault"),
             key=[key_entry("fault", "a fault; the background is shaded while any fault is active")],
         ),
-        group("Orders", order_lanes(axis, run.orders)),
+        group("Operations", order_lanes(axis, run.orders)),
         group(
             "Services",
             rows_as_lanes(axis, service_rows(run.services), "service"),
@@ -125,20 +125,20 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
         group(
             "Clients",
             _clients(axis, run.clients),
-            key=[key_entry("gap", "no answer")] if any(each.gaps for each in run.clients) else (),
+            key=[key_entry("gap", "no response")] if any(each.gaps for each in run.clients) else (),
         ),
         group(
             "Requests between VMs",
             _gaps(axis, run.traffic, "pair"),
-            key=[key_entry("gap", "no answer")] if any(each.gaps for each in run.traffic) else (),
+            key=[key_entry("gap", "no response")] if any(each.gaps for each in run.traffic) else (),
         ),
-        group("Figures", gauge_lanes(axis, evidence), _key_of_curves()),
-        group("Events of the platform", _events(axis, run)),
+        group("Measurements", gauge_lanes(axis, evidence), _key_of_curves()),
+        group("Platform events", _events(axis, run)),
     ]
     return element(
         "div",
         background(axis, union_of(struck), ended_s),
-        lane("Time since the first measurement", scale(axis), "scale"),
+        lane("Time since the first sample", scale(axis), "scale"),
         groups,
         class_="timeline",
         data_end=f"{axis.end_s:g}",
@@ -161,7 +161,7 @@ def _fault(fault: ObservedFault, axis: TimeAxis) -> Row:
     kind = fault.kind.replace("_", " ")
     targets = ", ".join(fault.targets)
     lasted = format_seconds(_until(fault.ended_s, axis) - fault.began_s)
-    title = f"{fault.name}: {kind} of {targets} from {format_seconds(fault.began_s)} for {lasted}"
+    title = f"{fault.name}: {kind} on {targets} at {format_seconds(fault.began_s)} for {lasted}"
     notes = [] if fault.observed else ["not observed"]
     notes += [f"not healed: {fault.unhealed}"] if fault.unhealed else []
     bar = Bar(fault.began_s, _until(fault.ended_s, axis), "fault", title, fault.name)
@@ -191,8 +191,8 @@ def _quiet(spans: Sequence[Span]) -> str:
     """Return a sentence about the entities without a row."""
     quiet = len({span.entity for span in spans}) - len(_troubled(spans))
     has_gaps = any(span.state == UNMEASURED for span in spans)
-    when = "whenever the VRM answered" if has_gaps else "all the time"
-    return f"{format_count(quiet, 'other')} as usual {when}" if quiet else ""
+    when = "whenever the VRM responded" if has_gaps else "throughout"
+    return f"{format_count(quiet, 'other')} unaffected {when}" if quiet else ""
 
 
 def _state(span: Span) -> Bar:
@@ -242,11 +242,11 @@ def _gaps(
 
 def _gap(name: str, from_s: float, to_s: float) -> str:
     lasted, began = format_seconds(to_s - from_s), format_seconds(from_s)
-    return f"{name} had no answer for {lasted}, from {began}"
+    return f"{name} got no response for {lasted}, starting at {began}"
 
 
 def _key_of_curves() -> Child:
-    words = {"run": "this run", "control": "without faults", "bound": "bound"}
+    words = {"run": "this run", "control": "without faults", "bound": "limit"}
     return [
         element("span", element("i", class_=f"key {style}"), text, class_="keyed")
         for style, text in words.items()

@@ -13,7 +13,7 @@ from fusion.health.accounts.words import MOST_NAMES, format_causes, format_span
 #: Limit of the rows.
 MOST = 12
 
-_HEADINGS = ("Down", "#Began", "#Downtime", "Fault", "Causes")
+_HEADINGS = ("Down", "#Started", "#Downtime", "Fault", "Causes")
 
 
 def outages_of(run: Run) -> list[OutageAccount]:
@@ -29,8 +29,8 @@ def outage_table(run: Run, found: list[OutageAccount], shown: str) -> list[Marku
     notes = [f"Not listed: {format_count(more, 'more outage')}."] if more else []
     if shown:
         notes.append(
-            "Times in this report count from the first measurement. The clock of the console "
-            f"counts from the launch, {format_seconds(run.began_s)} earlier."
+            "Times in this report are relative to the first sample. The console's clock starts at "
+            f"launch, {format_seconds(run.began_s)} earlier."
         )
     table = grid("Outages", _HEADINGS, rows)
     return [table, *(element("p", note, class_="note") for note in notes)]
@@ -38,7 +38,7 @@ def outage_table(run: Run, found: list[OutageAccount], shown: str) -> list[Marku
 
 def _cells(outage: OutageAccount, shown: str, zero_s: float) -> Cells:
     faults = dict.fromkeys(phase.fault for phase in outage.phases if phase.fault)
-    named = [f"{fault.kind} of {format_names(fault.targets, MOST_NAMES)}" for fault in faults]
+    named = [f"{fault.kind} on {format_names(fault.targets, MOST_NAMES)}" for fault in faults]
     return (
         _linked(outage, shown, zero_s),
         format_span(outage.phases[0].from_s),

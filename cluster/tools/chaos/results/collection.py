@@ -199,7 +199,7 @@ def _of_guests(
     lasts_s = snapshot.lasts_s
     outages = failures_in(record, zero_s, lasts_s)
     if any(site.record.detailed_since_s > site.zero_s for site in guests):
-        missing = missing or "old moves of VMs are no longer kept"
+        missing = missing or "older VM moves are no longer kept"
     for site in guests[1:]:
         second = site.record
         second_s = site.zero_s

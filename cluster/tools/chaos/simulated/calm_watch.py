@@ -76,7 +76,7 @@ class CalmWatch:
         if self.exact_s > self.guard_s and not self.unfinished:
             why = busy.why if busy else skips.activity.lasting_obstacle() or skips.quiet.cause
             after = format_duration(round(self.since_change_s))
-            self.unfinished = f"the simulation had not come to rest after {after}, since {why}"
+            self.unfinished = f"the simulation hadn't settled after {after} because {why}"
         if busy:
             self._awaited_s = -math.inf
             skips.until_s = now_s + busy.waits_s

@@ -86,7 +86,7 @@ class ControlProcess:
                 self._shared.end_s = needed_s
             for _, outcome in self._workers.ended(POLL_S):
                 if isinstance(outcome, RunFailure):
-                    raise ControlLostError(f"the control has no result: {outcome.text}")
+                    raise ControlLostError(f"the control run produced no result: {outcome.text}")
                 return outcome
             watcher(ExperimentProgress(CONTROL_PHASE, self._shared.measured_s, self._duration_s))
 

@@ -156,5 +156,5 @@ class _SeedRunner:
 
 
 def _lost(seed: int, failure: RunFailure) -> SeedOutcome:
-    verdict = Verdict(Judgement.ABORTED, f"It has no result: {failure.text}.", ())
+    verdict = Verdict(Judgement.ABORTED, f"The run produced no result: {failure.text}.", ())
     return SeedOutcome(seed, verdict, {}, "", Answer(verdict.judgement, verdict.why))

@@ -102,7 +102,7 @@ def settled_datacenter(
             settled = SettledDatacenter(world, context, launched, programs, estate=loaded)
         if shortcuts and settled.has_settled and (why := shortcuts.why_too_long()):
             raise Refused(
-                f"look: too little time can be skipped, since {why}, and "
+                f"look: too little time can be skipped because {why}, and "
                 f"{explain_too_many_looks(loaded.experiment)}"
             )
         yield settled
@@ -230,11 +230,11 @@ class SettledDatacenter:
             return work()
         except FusionError as problem:
             if self._context.interrupted():
-                return Run((), {}, aborted="It was interrupted.")
-            return Run((), {}, aborted=f"It could not be carried out: {problem}.")
+                return Run((), {}, aborted="The run was interrupted.")
+            return Run((), {}, aborted=f"The experiment could not be run: {problem}.")
         except Exception as error:  # any defect of the tested code
             failure = failure_of(error, self._world.loop.now_s)
-            return Run((), {}, aborted=f"The simulated world failed: {failure.text}.")
+            return Run((), {}, aborted=f"The simulation failed: {failure.text}.")
 
     def _run(self, experiment: Experiment, disturbed: bool) -> Run:
         is_part, array_loads = bool(self._estate.part.left_out), ArrayLoads()

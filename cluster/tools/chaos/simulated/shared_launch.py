@@ -32,7 +32,7 @@ class RunLostError(FusionError):
     """A run has no result, as when its process has died twice."""
 
     def __init__(self, failure: RunFailure) -> None:
-        super().__init__(f"It has no result: {failure.text}.")
+        super().__init__(f"The run produced no result: {failure.text}.")
 
 
 class SharedLaunch:

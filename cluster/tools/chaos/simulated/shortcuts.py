@@ -38,10 +38,10 @@ from fusion.chaos.faults.kinds import FailureMode
 from fusion.storage.local_copies import Replicas
 from fusion.vms.guest.client_log import SkippedRequests
 
-_JUDGED_LOADS = "a condition is about loads, and these change"
-_BEFORE_A_LOSS = "a restart from a copy would lose the entries of this time"
-_UNWRITTEN_LOSS = "a restart from a copy has lost a time in which requests were left out"
-_FILLS_UP = "entries of clients may make datastore {} full or nearly full"
+_JUDGED_LOADS = "a condition depends on loads that keep changing"
+_BEFORE_A_LOSS = "a restart from a copy would lose entries from this period"
+_UNWRITTEN_LOSS = "a restart from a copy lost data from a period with skipped requests"
+_FILLS_UP = "client entries may fill or nearly fill datastore {}"
 
 
 class Shortcuts(TimeSkips):
@@ -202,10 +202,10 @@ def _exact_until_s(faults: Sequence[PlannedFault]) -> tuple[float, str]:
     for fault in faults:
         mode, kind = fault.kind.spec.mode, fault.kind
         if mode is FailureMode.DEGRADED_NETWORK:
-            why = f"the effect of a fault {kind} depends on all earlier messages"
+            why = f"the effect of a {kind} fault depends on all earlier messages"
             found.append((fault.at_s + fault.lasts_s, why))
         elif mode in (FailureMode.NO_SPACE, FailureMode.DATA_LOSS):
-            why = f"the effect of a fault {kind} depends on all earlier entries"
+            why = f"the effect of a {kind} fault depends on all earlier entries"
             found.append((fault.at_s + AWAKE_S, why))
     return max(found)
 

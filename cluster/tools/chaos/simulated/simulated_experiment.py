@@ -59,7 +59,7 @@ def carry_out(
     control, disturbed = run_both(loaded)
     why = disturbed.run.why_spread or control.why_spread
     if why and interrupted():
-        aborted = f"It was interrupted, and lacks the effects on other clusters: {why}."
+        aborted = f"The run was interrupted, so effects on other clusters are missing: {why}."
         disturbed = replace(disturbed, run=replace(disturbed.run, aborted=aborted))
     elif why:
         loaded = in_whole(loaded, why)
@@ -122,7 +122,7 @@ def _run_both(
                     control = process.wait(watcher, interrupted, looks[-1].at_s if looks else 0.0)
                 except ControlLostError as error:
                     # Without the control, no finding could be blamed on the faults.
-                    nothing = Run((), {}, aborted=f"It could not be carried out: {error}.")
+                    nothing = Run((), {}, aborted=f"The experiment could not be run: {error}.")
                     return nothing, CompletedRun(nothing, "")
     decided = partial(without_close_calls, loaded, watcher=watcher, interrupted=interrupted)
     control = decided(CompletedRun(control, ""), disturbed=False, history_file=control_file).run

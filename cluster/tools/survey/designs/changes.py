@@ -63,9 +63,9 @@ def changes_of(before: Column, after: Column) -> list[Change]:
     if not (before.capacity.shortage or after.capacity.shortage):
         found += (each for kind in FailureKind for each in _of_failure(kind, before, after))
     if after.missing_vms(before) or after.capacity.shortage:
-        text = "nothing counts as better, since not all VMs run"
+        text = "nothing counts as better because not all VMs are running"
     elif _new_cpu_shortages(before.capacity, after.capacity):
-        text = "nothing counts as better, since the VMs lack CPU"
+        text = "nothing counts as better because the VMs are short of CPU"
     else:
         return found
     not_better = [each for each in found if each.direction is not Direction.BETTER]
@@ -94,17 +94,17 @@ def _of_workloads(before: Column, after: Column) -> Iterator[Change]:
         yield Change(Direction.WORSE, Topic.VMS, text)
     if before.capacity.shortage:
         yield Change(Direction.BETTER, Topic.VMS, "all VMs fit")
-        text = f"failures, since not all VMs fit in {before.name}"
+        text = f"failures, because not all VMs fit in {before.name}"
         yield Change(Direction.NOT_COMPARED, Topic.TRIED, text)
     if vms := after.missing_vms(before):
         text = f"{vms_that(len(vms), 'is', 'are')} missing or off: {some_of(vms)}"
         yield Change(Direction.WORSE, Topic.VMS, text)
     if services := after.missing_services(before):
-        text = f"it lacks {format_count(len(services), 'service')}: {some_of(services)}"
+        text = f"missing {format_count(len(services), 'service')}: {some_of(services)}"
         yield Change(Direction.NOT_COMPARED, Topic.SERVICES, text)
     old, new = before.capacity.vms_without_ha, after.capacity.vms_without_ha
     if old != new:
-        text = f"{vms_that(new, 'lacks', 'lack')} HA (was {old:,})"
+        text = f"{vms_that(new, 'runs', 'run')} without HA (was {old:,})"
         yield _change(old, new, Topic.WITHOUT_HA, text)
 
 
@@ -114,10 +114,10 @@ def _of_protection(old: Setup, new: Setup) -> Iterator[Change]:
         text = f"{vms_that(len(vms), 'loses', 'lose')} fault tolerance: {some_of(vms)}"
         yield Change(Direction.WORSE, Topic.PROTECTION, text)
     if lost := without(old.guest_clusters, new.guest_clusters):
-        text = f"it lacks {format_count(len(lost), 'guest cluster')}: {some_of(lost)}"
+        text = f"missing {format_count(len(lost), 'guest cluster')}: {some_of(lost)}"
         yield Change(Direction.WORSE, Topic.PROTECTION, text)
     if rules := without(old.rules, new.rules):
-        text = f"it lacks {format_count(len(rules), 'affinity rule')}: {some_of(rules)}"
+        text = f"missing {format_count(len(rules), 'affinity rule')}: {some_of(rules)}"
         yield Change(Direction.NOT_COMPARED, Topic.PROTECTION, text)
 
 
@@ -133,17 +133,19 @@ def _of_capacity(before: Column, after: Column) -> Iterator[Change]:
     if before.setup.memory_rules == after.setup.memory_rules:
         yield from _of_usage(Topic.MEMORY, old.memory_after_failure, new.memory_after_failure)
     else:
-        yield Change(Direction.NOT_COMPARED, Topic.MEMORY, "memory, since its rule differs")
+        yield Change(
+            Direction.NOT_COMPARED, Topic.MEMORY, "memory, because the memory rules differ"
+        )
     if new.lacks_space_for_copies and not old.lacks_space_for_copies:
-        yield Change(Direction.WORSE, Topic.STORAGE, "not all copies of replicated disks fit")
+        yield Change(Direction.WORSE, Topic.STORAGE, "not all disk replicas fit")
     if undescribed := [it.name for it in (before, after) if it.capacity.storage_bytes is None]:
         if len(undescribed) == 1:
-            text = f"storage, since {undescribed[0]} doesn't give its size"
+            text = f"storage, because {undescribed[0]} doesn't specify its size"
             yield Change(Direction.NOT_COMPARED, Topic.STORAGE, text)
         return
     for change in _of_usage(Topic.STORAGE, old.storage_after_failure, new.storage_after_failure):
         if change.direction is Direction.BETTER and (lack := _lack_of_data(old, new)):
-            yield Change(Direction.NOT_COMPARED, Topic.STORAGE, f"storage, since {lack}")
+            yield Change(Direction.NOT_COMPARED, Topic.STORAGE, f"storage, because {lack}")
         else:
             yield change
 
@@ -174,13 +176,15 @@ def _of_failure(kind: FailureKind, before: Column, after: Column) -> Iterator[Ch
     if kind is FailureKind.SWITCH and (old is None or new is None):
         # Every design has switches, but only a file with networks describes them.
         lacking = before if old is None else after
-        yield Change(Direction.NOT_COMPARED, Topic.TRIED, f"{lacking.name} has no networks", kind)
+        yield Change(
+            Direction.NOT_COMPARED, Topic.TRIED, f"{lacking.name} doesn't define networks", kind
+        )
         return
     untried = [
         it.name for it, case in ((before, old), (after, new)) if case and not case.is_complete
     ]
     if untried:
-        text = f"not all were tried in {' and '.join(untried)}"
+        text = f"not all were tested in {' and '.join(untried)}"
         yield Change(Direction.NOT_COMPARED, Topic.TRIED, text, kind)
     for change in _differences(kind, before, after):
         # Incomplete values are lower bounds, so the smaller of the two has to be complete.
@@ -194,7 +198,7 @@ def _differences(kind: FailureKind, before: Column, after: Column) -> Iterator[C
     old, new = before.cases.get(kind, harmless), after.cases.get(kind, harmless)
     if kind not in after.cases:
         if old.affected:
-            text = f"it has no {kind} that can fail; before, such a failure {_harm(old)}"
+            text = f"there is no {kind} to fail; previously, such a failure {_harm(old)}"
             yield Change(Direction.BETTER, Topic.TRIED, text)
         return
     if old.staying_down != new.staying_down:
@@ -260,7 +264,7 @@ def _of_services(kind: FailureKind, before: Column, after: Column) -> Iterator[C
         was = _state(old_s, before, "stayed down", "stayed up", "was {}")
         text = f"service {name} {now} ({was})"
         if others := [each for each in names if each != name]:
-            text += f"; {'better' if names is gaining else 'worse'} too: {some_of(others, 2)}"
+            text += f"; also {'better' if names is gaining else 'worse'}: {some_of(others, 2)}"
         yield _change(old_s, new_s, Topic.SERVICES_DOWN, text)
 
 
@@ -273,7 +277,7 @@ def _state(down_s: float, column: Column, down: str, up: str, timed: str) -> str
 
 def _of_data(old: WorstCase, new: WorstCase) -> Iterator[Change]:
     if old.loses_data != new.loses_data:
-        text = "data is lost" if new.loses_data else "the loss of data is gone"
+        text = "data is lost" if new.loses_data else "data is no longer lost"
         yield _change(old.loses_data, new.loses_data, Topic.LOST_WRITES, text)
     # A VM that stays down loses no writes only because it does not restart from its copy.
     is_hidden = new.lost_writes_s < old.lost_writes_s and new.staying_down > old.staying_down
@@ -288,9 +292,9 @@ def _of_redundancy(old: Redundancy, new: Redundancy) -> Iterator[Change]:
     if old.back_s is None or new.back_s is None:
         return
     if _differ(old.back_s, new.back_s, LEAST_REBUILD_S, LEAST_TIME_SHARE):
-        now = f"redundancy is back {format_redundancy(new)}"
+        now = f"redundancy is restored {format_redundancy(new)}"
         if new.back_s in (0.0, math.inf):
-            now = "redundancy never returns by itself" if new.back_s else "no copy is lost"
+            now = "redundancy is never restored automatically" if new.back_s else "no copy is lost"
         was = format_redundancy(old).removeprefix("after ") if old.back_s else ""
         text = f"{now} (was {was})" if was else f"{now} (no copy was lost before)"
         yield _change(old.back_s, new.back_s, Topic.REDUNDANCY, text)

@@ -86,6 +86,6 @@ def _of_standbys(case: WorstCase, datacenter: Datacenter) -> Iterator[Redundancy
     if case.unprotected_s == math.inf:
         yield Redundancy(math.inf, "no new FT standby")
     elif not case.is_complete:
-        yield Redundancy(None, "FT was not tried in full")
+        yield Redundancy(None, "FT was not fully tested")
     elif case.unprotected_s:
         yield Redundancy(case.unprotected_s, "new FT standby")

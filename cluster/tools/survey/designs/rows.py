@@ -70,8 +70,8 @@ def sections_of(columns: Sequence[Column]) -> list[Section]:
 def reading_notes(sections: Sequence[Section]) -> Iterator[str]:
     """Yield how to read the table."""
     yield (
-        "Each value is the worst among all failures of its kind, and each share is that of the "
-        "fullest cluster or datastore. Restarts include the guest's boot."
+        "Each value is the worst case for that kind of failure, and percentages refer to the "
+        "fullest cluster or datastore. Restart times include the guest's boot."
     )
     if "never" in _texts(sections):
         yield '"Never" means not until the failed part is repaired.'
@@ -80,7 +80,10 @@ def reading_notes(sections: Sequence[Section]) -> Iterator[str]:
 def limits_of(sections: Sequence[Section]) -> Iterator[str]:
     """Yield what the comparison only assumes, and what it leaves out."""
     if any(MARK in text for text in _texts(sections)):
-        yield f"{MARK} This time rests on a timer, boot time or rebuild rate that has no source."
+        yield (
+            f"{MARK} This time depends on a timer, boot time or rebuild rate that is assumed, not "
+            "sourced."
+        )
     *others, last = NOT_COUNTED
     yield f"Not counted: {', '.join(others)}, and {last}."
     yield NOT_TRIED
@@ -123,7 +126,7 @@ def _vms(column: Column, first: Column) -> Cell:
 
 def _services(column: Column, first: Column) -> Cell:
     missing = format_names(column.missing_services(first), _MOST_NAMED)
-    return Cell(f"{len(column.setup.services):,}", missing and f"lacks {missing}")
+    return Cell(f"{len(column.setup.services):,}", missing and f"missing {missing}")
 
 
 def _capacity_rows(columns: Sequence[Column]) -> Iterator[Row]:
@@ -140,7 +143,7 @@ def _capacity_rows(columns: Sequence[Column]) -> Iterator[Row]:
 
 
 def _storage_size(size_bytes: int | None) -> Cell:
-    return Cell("not given" if size_bytes is None else format_size(size_bytes))
+    return Cell("not specified" if size_bytes is None else format_size(size_bytes))
 
 
 def _usage(usage: Usage) -> Cell:
@@ -166,7 +169,7 @@ def _failure_rows(columns: Sequence[Column], kind: FailureKind) -> Iterator[Row]
     def services(column: Column, _: WorstCase) -> Cell:
         return _services_down(column, kind, columns[0])
 
-    yield Row("Failures tried", [_tried(each, kind) for each in columns], Topic.TRIED)
+    yield Row("Failures tested", [_tried(each, kind) for each in columns], Topic.TRIED)
     yield row("VMs affected", Topic.AFFECTED, lambda _, case: _count(case.affected))
     yield row("  stay down", Topic.STAYING_DOWN, _staying_down)
     if any(case.restarted.vms for case in cases):
@@ -176,16 +179,18 @@ def _failure_rows(columns: Sequence[Column], kind: FailureKind) -> Iterator[Row]
     if any(each.setup.services for each in columns):
         yield row("Services down", Topic.SERVICES_DOWN, services)
     yield row("Writes lost", Topic.LOST_WRITES, _lost_writes)
-    yield Row("Redundant again", [_redundancy(each, kind) for each in columns], Topic.REDUNDANCY)
+    yield Row(
+        "Redundancy restored", [_redundancy(each, kind) for each in columns], Topic.REDUNDANCY
+    )
     if any(case.side_effects for case in cases):
-        yield row("Also", Topic.SIDE_EFFECTS, _side_effects)
+        yield row("Side effects", Topic.SIDE_EFFECTS, _side_effects)
 
 
 def _tried(column: Column, kind: FailureKind) -> Cell:
     case = column.cases.get(kind)
     if case is None:
         is_undescribed = kind is FailureKind.SWITCH
-        return Cell(NONE, "the file has no networks") if is_undescribed else Cell(f"no {kind}")
+        return Cell(NONE, "no networks in the file") if is_undescribed else Cell(f"no {kind}")
     if column.capacity.shortage:
         return Cell(NONE, "VMs don't fit")
     tried = f"{case.tried:,} of {case.failures:,}"
@@ -200,12 +205,12 @@ def _measured(
     """Return the cell of a result of trials, which never looks harmless for lack of them."""
     case = column.cases.get(kind)
     if case is None:
-        return Cell("not tried" if kind is FailureKind.SWITCH else NOT_APPLICABLE)
+        return Cell("not tested" if kind is FailureKind.SWITCH else NOT_APPLICABLE)
     cell = cell_of(column, case)
     if case.is_complete:
         return cell
     if not case.worst:
-        return Cell("not tried")
+        return Cell("not tested")
     return Cell("unknown") if cell.text == NONE else cell._replace(text=f"at least {cell.text}")
 
 
@@ -261,7 +266,7 @@ def _redundancy(column: Column, kind: FailureKind) -> Cell:
     if found is None:
         return Cell("unknown" if kind is FailureKind.SWITCH else NOT_APPLICABLE)
     if column.capacity.shortage:
-        return Cell("not tried")
+        return Cell("not tested")
     return Cell(format_redundancy(found), detail=found.how)
 
 

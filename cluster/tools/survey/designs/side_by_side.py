@@ -88,7 +88,7 @@ def assumptions_of(column: Column) -> list[str]:
     """Return what the survey and the study of a design have assumed. Some of it is the same."""
     among_limits = (NOT_TRIED, not_modelled.OF_STORAGE)
     assumed = (*column.survey.assumptions, *column.capacity.assumptions)
-    of_site = ["a recovery at the second site isn't counted"] * column.has_second_site
+    of_site = ["recovery at the second site isn't counted"] * column.has_second_site
     return _sentences(each for each in (*assumed, *of_site) if each not in among_limits)
 
 

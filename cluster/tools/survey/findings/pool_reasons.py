@@ -31,11 +31,11 @@ class PoolReasons:
         vms = [vm for vm in among if vm in result.lost]
         name = result.lost[vms[0]]
         stores = some_of(sorted({result.lost[vm] for vm in vms}))
-        text = f"the volumes of {some_of(vms)} on {stores} are lost for good"
+        text = f"the volumes of {some_of(vms)} on {stores} are permanently lost"
         if self._specs[name].kind is PoolKind.LOCAL:
             return Reason(Sort.LOST, name, text)
         remedy = f"keep more copies in {name}, and backups elsewhere"
-        return Reason(Sort.LOST, name, f"{text}: no current copy is left", remedy=remedy)
+        return Reason(Sort.LOST, name, f"{text}: no up-to-date copy is left", remedy=remedy)
 
     def block(self, result: TrialResult, vm: str, name: str) -> Reason:
         """Return what would keep the pool ``name`` from blocking ``vm``."""
@@ -51,7 +51,7 @@ class PoolReasons:
             reason = self._no_copies(result.case, outage, pool)
         reason = self._with_process(result.case, vm, reason)
         if before := [it.host for it in pool.spec.state.absences if not it.removed]:
-            return replace(reason, remedy=f"give {name} back {some_of(before)}, or {reason.remedy}")
+            return replace(reason, remedy=f"return {some_of(before)} to {name}, or {reason.remedy}")
         return reason
 
     def causes(self, result: TrialResult) -> Iterator[str]:
@@ -62,7 +62,7 @@ class PoolReasons:
             if vm in self._placement and vm not in result.lost
         )
         for (name, verb), count in sorted(counts.items()):
-            yield f"pool {name} {verb} the disks of {format_count(count, 'VM')}"
+            yield f"pool {name} {verb} disk I/O for {format_count(count, 'VM')}"
         if result.lost:
             yield self.loss(result, result.lost).text
 
@@ -82,15 +82,15 @@ class PoolReasons:
             alone |= taken & {each.part.name} if each.part.role == "host" else taken
         if alone == together or vm in pools.blocked(alone):
             return reason
-        text = "these hosts fail together since they share a process"
-        remedy = "set hosts_per_process to 1, so that hosts die one by one, as real ones do"
+        text = "these hosts fail together because they share a process"
+        remedy = "set hosts_per_process to 1 so that hosts die one at a time, as real ones do"
         return Reason(Sort.COPIES, "hosts_per_process", text, remedy=remedy)
 
     def _no_monitors(self, case: Case, name: str, pool: Pool) -> Reason:
         away = {host for host, it in pool.absences.items() if it.departure is not Departure.NONE}
         gone = away.intersection(pool.monitors)
         if self._takes_several(case, gone):
-            remedy = f"put each monitor of {name} into a rack of its own"
+            remedy = f"put each monitor of {name} in a separate rack"
         else:
             wanted = 2 * len(gone) + 1
             remedy = f"give {name} {_word(wanted)} monitors{_more(pool, wanted)}"
@@ -102,7 +102,7 @@ class PoolReasons:
         domains = len({spec.domain_of[host] for host in gone})
         wanted = domains + spec.minimum
         if not spec.racks and self._takes_several(case, gone):
-            remedy = f"keep the copies of {name} in {spec.least_domains} racks (domain: rack)"
+            remedy = f"spread the copies in {name} across {spec.least_domains} racks (domain: rack)"
         else:
             more = _more(pool, wanted if spec.striped else 2 * wanted - 1)
             remedy = f"keep {wanted} copies in {name}{more}"
@@ -117,7 +117,7 @@ def _more(pool: Pool, wanted: int) -> str:
     """Return a clause if the pool has fewer domains than are ``wanted``."""
     noun = "racks" if pool.spec.racks else "hosts"
     is_short = len(set(pool.spec.domain_of.values())) < wanted
-    return f", which takes {wanted} {noun}" if is_short else ""
+    return f", which requires {wanted} {noun}" if is_short else ""
 
 
 def _word(count: int) -> str:

@@ -91,7 +91,7 @@ class Reasons:
         groups = self._outlook.dependencies.groups_of(service)
         group = next((each for each in groups if str(each) == phase.need), None)
         if overfilled := self._overfilled_under(result, phase):
-            text = f"restarts overfill the memory of {some_of(overfilled)}, so guests swap"
+            text = f"restarts overfill memory on {some_of(overfilled)}, so guests swap"
             reason = Reason(Sort.NO_ROOM, self._specs[phase.vm].cluster, text)
         elif group is None or phase.vm not in self._specs:
             reason = Reason(Sort.OTHER, phase.need, format_wait(phase.wait))
@@ -99,11 +99,12 @@ class Reasons:
             reason = self._with_group(result, group, self._until_repair(result, phase))
             reason = self._left_off(result, group, reason) if harm.stay_down else reason
             if harm.needs_only_reboot and phase.cause is not Cause.MISSED_NEEDS:
-                reason = replace(
-                    reason, remedy="make disk_timeout longer than the wait for storage"
-                )
+                reason = replace(reason, remedy="set disk_timeout longer than the wait for storage")
             elif harm.can_time_out:
-                timeout = f"a repair after {format_span(harm.times_out_s)} also needs a reboot"
+                timeout = (
+                    "a reboot is also needed if the repair takes over "
+                    f"{format_span(harm.times_out_s)}"
+                )
                 reason = replace(reason, text=_joined(reason.text, f"{timeout} (vms.disk_timeout)"))
         else:
             reason = self._until_return(result, group, phase)
@@ -217,7 +218,7 @@ class Reasons:
         if reason.sort is Sort.OTHER and self._wiring(host) != self._wiring(
             self._placement[wait.vm]
         ):
-            text = f"{wait.vm} runs again on {host}, which has other switches or uplinks"
+            text = f"{wait.vm} restarts on {host}, which has different switches or uplinks"
             return Reason(Sort.UNREACHABLE, wait.vm, text)
         return reason
 
@@ -231,7 +232,7 @@ class Reasons:
         failures = [failure for _, failure in result.case.failures]
         needs_ha = not self._has_ha(spec.name)
         if racks := [each.part for each in failures if self._stops_cluster(each, spec.cluster)]:
-            text = f"all hosts of cluster {spec.cluster} are in {racks[0]}"
+            text = f"all hosts in cluster {spec.cluster} are in {racks[0]}"
             return Reason(Sort.ONE_RACK, racks[0].name, text, needs_ha=needs_ha)
         part = failures[0].part
         resets = str(result.quorum)
@@ -309,7 +310,10 @@ class Reasons:
         if before := self._in_its_place(result, spec, {host.name for host in left}):
             priorities = {self._specs[each].restart_priority for each in before}
             which = "the same" if priorities == {spec.restart_priority} else "a higher"
-            text = f"{format_names(before, _NAMED)} took the room, with {which} restart_priority"
+            text = (
+                f"{format_names(before, _NAMED)} took the free capacity, with {which} "
+                "restart_priority"
+            )
             return Reason(Sort.PRIORITY, spec.name, text)
         return reason
 
@@ -368,9 +372,10 @@ class Reasons:
             return replace(reason, sort=Sort.SLOW, about=str(group))
         if spec.fault_tolerance is not None:
             remedy = (
-                "add a host for its standby, in another rack if possible; spare hosts take none"
+                "add a host for its standby, in another rack if possible; spare hosts don't take "
+                "standbys"
             )
-            text = f"{spec.name} has no standby that survives"
+            text = f"{spec.name} has no surviving standby"
             return Reason(Sort.TOGETHER, spec.name, text, remedy=remedy)
         under = self._part_under(result, group)
         together = under and self._together(
@@ -424,7 +429,7 @@ class Reasons:
         carried = len(self._carried(result, failure, group))
         ours = "all" if carried == len(group.vms) else f"{carried} of the {len(group.vms)}"
         where = {"rack": "in", "switch": "behind"}.get(part.role, "on")
-        return f"{ours} VMs of {group.text} are {where} {part}"
+        return f"{ours} VMs in {group.text} are {where} {part}"
 
 
 def _is_stuck_after_repair(phase: Phase, result: TrialResult) -> bool:

@@ -41,7 +41,9 @@ def host_failures(result: SurveyResult) -> Markup | None:
 
 def _table(event: str, groups: Sequence[ClusterFailures], basis: Basis) -> Markup:
     rows = [_row(group, basis) for group in groups]
-    return grid(f"Clusters in which a host {event}", ("Cluster", "Harmful", "All VMs return"), rows)
+    return grid(
+        f"Clusters in which a host {event}", ("Cluster", "Harmful", "All VMs recover"), rows
+    )
 
 
 def _row(group: ClusterFailures, basis: Basis) -> Cells:

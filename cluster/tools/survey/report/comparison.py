@@ -30,15 +30,18 @@ def changes(comparison: Comparison, name: str, page: str) -> list[Markup]:
     return [
         element(
             "p",
-            "Expected downtime in a year; both designs are compared under the same uncertain "
+            "Expected downtime per year. Both designs are compared using the same uncertain "
             "failure rates.",
         ),
         grid("Effect on services", headings, rows),
-        *(element("p", f"Assumed there: {each}", class_="note") for each in comparison.assumptions),
+        *(
+            element("p", f"Assumed for that design: {each}", class_="note")
+            for each in comparison.assumptions
+        ),
         element(
             "p",
             "Remaining and new weak spots are numbered as on the ",
-            element("a", f"page of {comparison.name}", href=page),
+            element("a", f"{comparison.name} page", href=page),
             ".",
         ),
         *(_list(title, spots) for title, spots in titled(comparison)),

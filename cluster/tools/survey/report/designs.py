@@ -27,7 +27,7 @@ from fusion.units import format_count
 #: Signs in cells, so that colour is not the only difference.
 _SIGNS = {Direction.BETTER: "✓", Direction.WORSE: "✗"}
 _SHARE = re.compile(r"([0-9]+ %)")
-_LEGEND = "✓ is better and ✗ is worse than in {}. Each name leads to the survey of its design."
+_LEGEND = "✓ is better and ✗ is worse than {}. Each name links to that design's survey."
 
 
 def designs_page(comparison: SideBySide, command: str, versions: Mapping[str, str]) -> Markup:
@@ -52,7 +52,7 @@ def designs_page(comparison: SideBySide, command: str, versions: Mapping[str, st
         ),
         section("Warnings", warnings) if warnings else None,
         section("Assumptions", _assumptions(comparison), "these could change the answer"),
-        section("To repeat it", provenance(command, versions)),
+        section("How to reproduce", provenance(command, versions)),
         more_style=files(__package__).joinpath("designs.css").read_text(encoding="utf-8"),
     )
 

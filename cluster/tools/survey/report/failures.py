@@ -38,9 +38,9 @@ def failures(result: SurveyResult) -> list[Child]:
     return [
         element(
             "p",
-            "Downtime of each service. “repair” means that the service stays down until the part "
-            "is repaired. A number such as +2 counts equivalent parts, whose failures have the "
-            "same effect.",
+            "Downtime per service. “repair” means that the service stays down until the part is "
+            "repaired. A number such as +2 counts equivalent parts whose failure has the same "
+            "effect.",
             class_="note",
         ),
         element(
@@ -49,7 +49,7 @@ def failures(result: SurveyResult) -> list[Child]:
             class_="scroll matrix",
             tabindex="0",
             role="region",
-            aria_label="Every single failure",
+            aria_label="All single failures",
         )
         if harmful
         else None,
@@ -64,10 +64,10 @@ def failures_of_vms(result: SurveyResult) -> list[Child]:
     others = by_harm_to_vms(ungrouped(result, groups))
     harmless = [it for it in result.singles if not (it.vms or it.effects or it.problem)]
     count = format_count(sum(single.equal for single in grouped), "host failure")
-    heading = element("summary", f"{count} after which all VMs return")
+    heading = element("summary", f"{count} from which all VMs recover")
     folded = element("details", heading, _table_of_vms("Harmless host failures", grouped, basis))
     return [
-        _table_of_vms("Failures and their VMs", others, basis) if others else None,
+        _table_of_vms("Failures and affected VMs", others, basis) if others else None,
         folded if grouped else None,
         _harmless(harmless, "VMs"),
     ]
@@ -75,7 +75,7 @@ def failures_of_vms(result: SurveyResult) -> list[Child]:
 
 def _table_of_vms(title: str, singles: list[SingleFailure], basis: Basis) -> Markup:
     rows = [_cells_of_vms(single, basis) for single in singles]
-    headings = ("Failure", "#VMs still down", "Which, and why", "Returned by themselves")
+    headings = ("Failure", "#VMs still down", "Which VMs, and why", "Recovered automatically")
     return element("div", grid(title, headings, rows), class_="by-failure")
 
 
@@ -123,5 +123,5 @@ def _harmless(singles: list[SingleFailure], for_whom: str) -> Markup | None:
         for each in singles
     ]
     count = format_count(sum(each.equal for each in singles), "other failure")
-    heading = element("summary", f"{count} without an effect on {for_whom}")
+    heading = element("summary", f"{count} with no effect on {for_whom}")
     return element("details", heading, element("ul", items, class_="chips"))

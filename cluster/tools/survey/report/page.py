@@ -52,7 +52,7 @@ def page(
     """
     title = failure_headline(result) if result.leads_with_failures else headline(result.services)
     lead = worst_failure(result) if result.leads_with_failures else summary(result)
-    of_vms = section("What becomes of the VMs", failures_of_vms(result))
+    of_vms = section("Impact on VMs", failures_of_vms(result))
     by_failure = [host_failures(result), of_vms] if result.singles else []
     assumptions = section("Assumptions", [element("p", each) for each in result.assumptions])
     years = _years(result)
@@ -76,16 +76,16 @@ def page(
         if comparison
         else None,
         *parts,
-        section("In detail", [causes(result.services), _sources(result)])
+        section("Details", [causes(result.services), _sources(result)])
         if result.services
         else None,
-        section("To repeat it", provenance(command, versions)),
+        section("How to reproduce", provenance(command, versions)),
         more_style=files(__package__).joinpath("survey.css").read_text(encoding="utf-8"),
     )
 
 
 def _years(result: SurveyResult) -> list[Markup]:
-    found = [section("Downtime in a year", services(result.services))] if result.services else []
+    found = [section("Downtime per year", services(result.services))] if result.services else []
     if verification := result.verification:
         found.append(section(verification_text.title(verification), simulated_years(verification)))
     return found
@@ -93,19 +93,19 @@ def _years(result: SurveyResult) -> list[Markup]:
 
 def _of_failures(result: SurveyResult) -> list[Markup | None]:
     """Return the sections on weak spots, overfilled hosts, and the services in each failure."""
-    count = f"{format_count(len(result.weak_spots), 'weak spot')}, by remedy"
+    count = f"{format_count(len(result.weak_spots), 'weak spot')}, grouped by remedy"
     has_matrix = result.singles and result.services_from is not Basis.VMS
     return [
         section("Weak spots", weak_spots(result), count) if result.weak_spots else None,
         _overfilled(result),
-        section("Every single failure", failures(result)) if has_matrix else None,
+        section("All single failures", failures(result)) if has_matrix else None,
     ]
 
 
 def _overfilled(result: SurveyResult) -> Markup | None:
     sentences = [element("p", each) for each in overfilled_hosts(result)]
     return (
-        section("Overfilled hosts", sentences, "VMs there may become slow") if sentences else None
+        section("Overfilled hosts", sentences, "VMs on them may slow down") if sentences else None
     )
 
 
@@ -117,13 +117,13 @@ def _sources(result: SurveyResult) -> Markup | None:
             often(rate.a_year) if rate.a_year else NOTHING,
             span(rate.repair_s) if rate.a_year else NOTHING,
             f"{rate.factor:g}" if rate.a_year else NOTHING,
-            rate.source or "no rate is known: not counted",
+            rate.source or "no known rate: not counted",
         )
         for rate in result.rates
     ]
     headings = (
         "Failure",
-        "#Each part fails",
+        "#Frequency per part",
         "#Repair (median)",
         "#Uncertainty factor",
         "Source",

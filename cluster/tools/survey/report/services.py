@@ -58,7 +58,7 @@ def _card(year: ServiceYear) -> Markup:
             element("small", f"a year: {_kept(share(year.expected_s))}"),
             class_="downtime",
         ),
-        element("p", f"it may be much more: {year.at_least}", class_="note")
+        element("p", f"could be much higher: {year.at_least}", class_="note")
         if year.at_least
         else None,
         element("p", more, class_="note") if (more := untried(year)) else None,
@@ -106,7 +106,7 @@ def _key() -> Markup:
         (element("circle", cx="50%", cy=7, r=4.5, class_="expected"), "expected downtime"),
         (
             element("rect", width="100%", y=2, height=10, class_="interval"),
-            "likely range of an average year (90 % confidence)",
+            "likely range for an average year (90 % confidence)",
         ),
         (
             element("line", x1="50%", x2="50%", y1=0, y2=14, class_="allowed"),
@@ -147,7 +147,7 @@ def causes(years: Sequence[ServiceYear]) -> Markup | None:
         "Cause",
         "#How often",
         "#Each",
-        "#A year",
+        "#Per year",
         "#Share",
         "Source",
     )

@@ -15,7 +15,7 @@ _HEADINGS = (
     "#Simulated",
     "#Range of random variation",
     "#Forecast for these failures",
-    "Judgement",
+    "Result",
 )
 
 
@@ -38,7 +38,7 @@ def simulated_years(verification: Verification) -> list[Markup | None]:
     kinds: list[Cells] = [(kind, f"{count:,}") for kind, count in verification.kinds.items()]
     count = format_count(verification.failures, "failure")
     return [
-        grid("Downtime in a year, forecast and simulated", _HEADINGS, rows),
+        grid("Downtime per year, forecast and simulated", _HEADINGS, rows),
         *sentences,
-        folded_table("Failures in these years", count, ("Failure", "#Number"), kinds),
+        folded_table("Failures in these years", count, ("Failure", "#Count"), kinds),
     ]

@@ -27,12 +27,14 @@ def weak_spots(result: SurveyResult) -> list[Markup]:
     drawn, others = entries[:_MOST_DRAWN], entries[_MOST_DRAWN:]
     key = element(
         "p",
-        key_entry("fault", "the failure, until its repair"),
+        key_entry("fault", "the failure, until repaired"),
         key_entry("gap", "down for all users"),
         key_entry("doubtful", "down for some users"),
         class_="legend",
     )
-    note = element("p", "Run the commands in the folder of this page.", class_="note")
+    note = element(
+        "p", "Run these commands from the folder that contains this page.", class_="note"
+    )
     spots = element("ol", [_entry(each, result.services_from) for each in drawn], class_="spots")
     found = [key, note, spots]
     if others:
@@ -123,7 +125,7 @@ def _bars(effect: Effect) -> list[Bar]:
             period.from_s,
             period.to_s,
             "gap" if period.lost >= _DOWN else "doubtful",
-            f"{100 * period.lost:.0f} % of the users of {effect.name} without an answer for "
+            f"{effect.name} not responding to {100 * period.lost:.0f} % of users for "
             f"{span(period.to_s - period.from_s)}",
         )
         for period in effect.periods

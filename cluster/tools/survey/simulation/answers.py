@@ -14,7 +14,7 @@ def check_answers(result: TrialResult) -> None:
         for step in harm.steps:
             if step.from_s <= FIRST_S / 2 and step.to_s >= FIRST_S:
                 raise Refused(
-                    f"{name} gets no answer even without a failure: requests do not reach "
-                    f"'{step.reason}'; write clients with a port that its security groups allow, "
-                    "or name the traffic of other VMs with 'over' if only they may reach it"
+                    f"{name} doesn't respond even without a failure: requests don't reach "
+                    f"'{step.reason}'; add clients with a port that its security groups allow or, "
+                    "if only other VMs may reach it, reference their traffic with 'over'"
                 )

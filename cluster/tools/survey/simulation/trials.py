@@ -74,8 +74,8 @@ class Trials:
         vms = [vm for service in self.services for vm in service.vms]
         if homeless := [vm for vm in vms if vm not in self.placement]:
             raise Refused(
-                f"VM {homeless[0]} of a service does not run after the launch; 'fusion validate' "
-                "may show why"
+                f"VM {homeless[0]}, which a service needs, isn't running after launch; 'fusion "
+                "validate' may show why"
             )
 
     def run(

@@ -85,7 +85,7 @@ def harmful_hosts(group: ClusterFailures) -> str:
 
 def untried_hosts(group: ClusterFailures) -> str:
     """Return ``21 hosts not tried``; empty if all were."""
-    return f"{format_count(group.untried, 'host')} not tried" if group.untried else ""
+    return f"{format_count(group.untried, 'host')} not tested" if group.untried else ""
 
 
 def _hosts_of(singles: Sequence[SingleFailure]) -> int:

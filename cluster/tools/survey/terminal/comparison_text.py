@@ -16,7 +16,7 @@ from fusion.chaos.experiment.formatting import format_count
 #: Limits of what is shown; the document has everything.
 _MOST_SERVICES, _MOST_SPOTS = 20, 10
 
-NOT_SURVEYED = "was not surveyed, since the time limit was reached"
+NOT_SURVEYED = "was not surveyed because the time limit was reached"
 
 #: A difference that is below every digit shown.
 _NOTHING_S = 0.05
@@ -51,12 +51,15 @@ def comparison_lines(comparison: Comparison) -> Iterator[Line]:
 def titled(comparison: Comparison) -> list[tuple[str, Sequence[WeakSpot]]]:
     """Return the weak spots by what becomes of them, under a title each."""
     lists = (
-        ("Weak spots that are gone", comparison.gone),
-        ("Weak spots that remain", comparison.remaining),
+        ("Fixed weak spots", comparison.gone),
+        ("Remaining weak spots", comparison.remaining),
         ("New weak spots", comparison.new),
-        ("Not compared, since their services or VMs are missing there", comparison.not_compared),
-        ("Perhaps gone, but not everything was tried", comparison.unsure[0]),
-        ("Perhaps new, but not everything was tried", comparison.unsure[1]),
+        (
+            "Not compared because their services or VMs are missing from that design",
+            comparison.not_compared,
+        ),
+        ("Possibly fixed, but not everything was tested", comparison.unsure[0]),
+        ("Possibly new, but not everything was tested", comparison.unsure[1]),
     )
     return [(title, spots) for title, spots in lists if spots]
 
@@ -65,18 +68,18 @@ def describe(change: ServiceChange) -> str:
     """Return in words how much time a service loses in a year, and how much more or less."""
     before, after = change.before, change.after
     if after is None:
-        return "does not exist there"
+        return "does not exist in that design"
     if before is None:
         return f"new, {downtime(after)} a year"
-    times = f"{downtime(before)} a year becomes {downtime(after)}"
+    times = f"from {downtime(before)} to {downtime(after)} a year"
     if change.difference and _is_nothing(change.difference) and before.at_least == after.at_least:
         times = f"{downtime(before)} a year"
     if change.difference is None:
-        return f"{times} so far; not every failure was tried"
+        return f"{times} so far; not every failure was tested"
     verdicts = ""
     if before.verdict is not after.verdict:
-        verdicts = f"; objective {after.verdict}, not {before.verdict}"
-    counted = " in what is counted" if before.at_least or after.at_least else ""
+        verdicts = f"; objective {after.verdict} (was {before.verdict})"
+    counted = " in the counted downtime" if before.at_least or after.at_least else ""
     return f"{times}: {saved(change.difference)}{counted}{verdicts}"
 
 

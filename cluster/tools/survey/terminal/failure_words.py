@@ -21,10 +21,10 @@ def by_harm_to_vms(singles: Sequence[SingleFailure]) -> list[SingleFailure]:
 def failure_headline(result: SurveyResult) -> str:
     """Return ``7 of 16 failures leave VMs down``."""
     if not result.singles:
-        return "No failure was tried"
+        return "No failures were tested"
     tried = sum(single.equal for single in result.singles)
     harmful = sum(single.equal for single in result.singles if single.vms_down)
-    of_all = format_count(tried, "failure") if result.complete else f"the {tried:,} failures tried"
+    of_all = format_count(tried, "failure") if result.complete else f"the {tried:,} failures tested"
     if harmful:
         return f"{harmful:,} of {of_all} {'leaves' if harmful == 1 else 'leave'} VMs down"
     if any(single.problem for single in result.singles):
@@ -39,7 +39,7 @@ def worst_failure(result: SurveyResult) -> str:
         return ""
     failure = with_remarks(worst.failure, remarks_on_parts(0, worst.assumed))
     of_tried = "" if result.complete else " so far"
-    return f"The worst for VMs{of_tried}: {failure}. {format_fates(worst.vms)}."
+    return f"Worst failure for VMs{of_tried}: {failure}. {format_fates(worst.vms)}."
 
 
 def with_equals(single: SingleFailure) -> str:

@@ -70,7 +70,7 @@ def other_vms(spot: WeakSpot, basis: Basis) -> str:
     down = sum(fate.is_down for fate in spot.vms)
     still_down = f"{format_count(down, 'VM')} {'is' if down == 1 else 'are'} still down"
     clauses = filter(None, (still_down if down else "", format_returned(spot.vms)))
-    return f"in all, {'; '.join(clauses)}"
+    return f"in total, {'; '.join(clauses)}"
 
 
 def _form(clause: str, names: Collection[str]) -> str:
@@ -99,4 +99,4 @@ def _merged(clauses: Sequence[str], names: Collection[str]) -> str:
             subjects[max(new, key=names.__contains__)] = None
     if not subjects:
         return first
-    return f"{first}, similarly for {format_names([*subjects], MOST_SIMILAR)}"
+    return f"{first}, likewise for {format_names([*subjects], MOST_SIMILAR)}"

@@ -84,12 +84,12 @@ def early_lines(result: SurveyResult, title: str = "") -> Iterator[Line]:
     """Yield the result of all single failures, while the survey of the design ``title`` goes on."""
     singles = format_count(result.failures, "single failure")
     how = ", not confirmed by exact runs" if result.quick_runs else ""
-    yield "", f"Early result{title and f' of {title}'}: all {singles}{how}"
+    yield "", f"Early result{title and f' for {title}'}: all {singles}{how}"
     yield "", ""
     yield from _body(replace(result, assumptions=()), "")
     closing = (
-        f"So far, single failures only{how}. Pairs are next: they {could_add(result)}. The final "
-        "result names the assumptions; Ctrl-C gives it now, with what has been tried."
+        f"Single failures only so far{how}. Pairs are next: they {could_add(result)}. The final "
+        "result lists the assumptions; press Ctrl-C to get it now, based on what has been tested."
     )
     yield "", closing
     yield "", ""
@@ -114,13 +114,13 @@ def _body(result: SurveyResult, folder: str) -> Iterator[Line]:
         for entry in entries[:MOST_SPOTS]:
             yield from _entry(entry, result.services_from)
         if (more := len(entries) - MOST_SPOTS) > 0:
-            yield "     ", f"and {more} more{f' in {folder}' if folder else '; --report has all'}"
+            yield "     ", f"and {more} more{f' in {folder}' if folder else '; --report lists all'}"
         yield "", ""
     if overfilled := overfilled_hosts(result):
-        yield "", "Overfilled hosts, on which VMs may become slow"
+        yield "", "Overfilled hosts, where VMs may slow down"
         yield from (("  ", sentence) for sentence in overfilled[:MOST_SPOTS])
         if len(overfilled) > MOST_SPOTS:
-            yield "  ", f"and {len(overfilled) - MOST_SPOTS} more; --report has all"
+            yield "  ", f"and {len(overfilled) - MOST_SPOTS} more; --report lists all"
         yield "", ""
     if result.assumptions:
         yield "", "Assumptions"
@@ -137,11 +137,11 @@ def _by_failure(result: SurveyResult, most: int) -> Iterator[Line]:
     for single in shown:
         yield "  - ", f"{with_equals(single)}: {effect_of(single, result.services_from)}"
     if len(harmful) > len(shown):
-        yield "  ", f"and {len(harmful) - len(shown)} more with an effect; --report has all"
+        yield "  ", f"and {len(harmful) - len(shown)} more with an effect; --report lists all"
     yield "", ""
     with_harmless = (group for group in groups if group.harmless)
     for event, clusters in groupby(with_harmless, key=lambda group: group.event):
-        yield "", f"A host {event}, and all VMs return"
+        yield "", f"A host {event} and all VMs recover"
         yield from _clusters(list(clusters), result.services_from)
         yield "", ""
 
@@ -151,7 +151,7 @@ def _clusters(groups: Sequence[ClusterFailures], basis: Basis) -> Iterator[Line]
         clauses = filter(None, (harmless_hosts(group, basis), untried_hosts(group)))
         yield "  - ", f"{group.cluster}: {'; '.join(clauses)}"
     if (more := len(groups) - MOST_CLUSTERS) > 0:
-        yield "  ", f"and {format_count(more, 'more cluster')}; --report has all"
+        yield "  ", f"and {format_count(more, 'more cluster')}; --report lists all"
 
 
 def _worst_of_each_kind(singles: Sequence[SingleFailure], most: int) -> list[SingleFailure]:
@@ -184,10 +184,10 @@ def _service(service: ServiceYear) -> Iterator[Line]:
         f"{service.name}: {words}, {downtime(service)} a year ({between})",
     )
     if service.at_least:
-        yield "  ", f"it may be much more: {service.at_least}"
+        yield "  ", f"could be much higher: {service.at_least}"
     if more := untried(service):
         yield "  ", more
-    why = ", since not every failure was tried" if unknown else ""
+    why = ", because not every failure was tested" if unknown else ""
     yield "  ", f"objective {percent(service.objective)}: {service.verdict}{why}"
     for cause in main_causes(service, MOST_CAUSES):
         yield from _cause(cause, service.expected_s)

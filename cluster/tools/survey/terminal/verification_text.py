@@ -16,14 +16,14 @@ def verification_lines(verification: Verification | None, name: str = "") -> Ite
     if verification is None:
         return
     yield "", ""
-    yield "", f"{title(verification)}{name and f' of {name}'}"
+    yield "", f"{title(verification)}{name and f' for {name}'}"
     for each in verification.services[:MOST_SERVICES]:
         figures = f"forecast {span(each.forecast_s)} a year, simulated {simulated(each)}"
         yield "  ", f"{each.name}: {figures}: {judgement(each)}"
         yield (
             "    ",
-            f"random variation allows {by_chance(each)}; the forecast for the failures that "
-            f"occurred is {span(each.forecast_of_drawn_s)}",
+            f"expected random variation: {by_chance(each)}; forecast for the failures that "
+            f"occurred: {span(each.forecast_of_drawn_s)}",
         )
     if others := verification.services[MOST_SERVICES:]:
         counts = Counter(each.agreement for each in others)
@@ -34,9 +34,9 @@ def verification_lines(verification: Verification | None, name: str = "") -> Ite
 
 def title(verification: Verification) -> str:
     if not verification.years:
-        return "No simulated year"
+        return "No years were simulated"
     failures = format_count(verification.failures, "failure")
-    return f"Forecast against {_years(verification.years, 'simulated ')} with {failures}"
+    return f"Forecast compared with {_years(verification.years, 'simulated ')} ({failures})"
 
 
 def simulated(service: VerifiedService) -> str:
@@ -51,7 +51,7 @@ def by_chance(service: VerifiedService) -> str:
 
 def judgement(service: VerifiedService) -> str:
     if service.years_needed is not None:
-        return f"too few failures to tell; that takes about {_years(service.years_needed)}"
+        return f"too few failures to tell; about {_years(service.years_needed)} needed"
     return "they agree" if service.agreement is Agreement.AGREES else "they differ"
 
 
@@ -65,8 +65,8 @@ def notes(verification: Verification) -> Iterator[str]:
     if missing := [f"'{kind}'" for kind, count in verification.kinds.items() if not count]:
         yield f"Possible, but did not occur: {', '.join(missing)}."
     yield (
-        "Each year begins with the initial placement, and uses exactly the failure rates of the "
-        "forecast. After a repair, an operator starts the VMs that do not restart automatically."
+        "Each year starts from the initial placement and uses exactly the forecast's failure "
+        "rates. After a repair, an operator starts any VMs that don't restart automatically."
     )
 
 

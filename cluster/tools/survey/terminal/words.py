@@ -21,7 +21,7 @@ from fusion.chaos.experiment.formatting import format_count
 from fusion.health.accounts.words import format_span
 from fusion.policy.availability.overfilled_hosts import overfilling
 
-UNTIL_REPAIR = "until the repair"
+UNTIL_REPAIR = "until repaired"
 
 #: Causes with a smaller share of the downtime are only in the tables.
 LEAST_SHARE = 0.005
@@ -63,9 +63,9 @@ def percent(objective: float) -> str:
 
 def lasting(effect: Loss) -> str:
     if effect.data_lost and effect.after_repair:
-        return "for good"
+        return "permanently"
     if effect.rebuilt_s is not None:
-        return f"{UNTIL_REPAIR}, or the rebuild after {span(effect.rebuilt_s)}"
+        return f"{UNTIL_REPAIR}, or rebuilt after {span(effect.rebuilt_s)}"
     if effect.after_repair:
         return "until an operator intervenes"
     return UNTIL_REPAIR if effect.until_repair else f"for {span(effect.lost_s)}"
@@ -97,7 +97,7 @@ def at_most(seconds: float) -> str:
 def untried(service: ServiceYear) -> str:
     """Return what untried pairs could add to the year of ``service``; empty if nothing."""
     most_s = service.untried_pairs_s
-    return f"untried pairs could add at most {at_most(most_s)} a year" if most_s else ""
+    return f"untested pairs could add at most {at_most(most_s)} a year" if most_s else ""
 
 
 def by_duration(spot: WeakSpot) -> dict[str, list[Effect]]:
@@ -123,7 +123,7 @@ def in_brief(spot: WeakSpot, most_names: int) -> str:
 def lost_data(spot: WeakSpot) -> str:
     """Return a clause on the acknowledged writes that are lost; empty if none are."""
     if spot.lost_writes_s:
-        return f"the writes of up to {format_span(spot.lost_writes_s)} are lost"
+        return f"up to {format_span(spot.lost_writes_s)} of writes are lost"
     entries = format_count(int(spot.lost_entries), "acknowledged entry")
     return f"{entries} lost" if spot.lost_entries else ""
 
@@ -156,7 +156,7 @@ def headline(services: Sequence[ServiceYear]) -> str:
             of = f"{len(names)} of {len(services)} services"
             return f"{' and '.join(names) if len(names) == 2 else of} {several}"
     if any(service.verdict is Verdict.UNKNOWN for service in services):
-        return "Not every failure was tried"
+        return "Not every failure was tested"
     return "All services meet their objectives"
 
 
@@ -164,42 +164,42 @@ def summary(result: SurveyResult) -> str:
     """Return a sentence with the downtime of the worst service, and its largest cause."""
     worst = result.services[0]
     if not worst.causes:
-        return f"None of the failures that were tried causes downtime of {worst.name}."
+        return f"None of the tested failures causes downtime for {worst.name}."
     cause = worst.causes[0]
     return (
-        f"{worst.name} is down for {downtime(worst)} in an average year. The largest cause, with "
-        f"{100.0 * cause.seconds / worst.expected_s:.0f} %: {cause.failure}."
+        f"{worst.name} is down for {downtime(worst)} in an average year. The main cause "
+        f"({100.0 * cause.seconds / worst.expected_s:.0f} % of that): {cause.failure}."
     )
 
 
 def extent(result: SurveyResult) -> list[str]:
     """Return sentences about everything that was tried, and what was not."""
     if not result.runs:
-        return [f"None of {format_count(result.failures, 'failure')} was tried."]
+        return [f"None of {format_count(result.failures, 'failure')} was tested."]
     left = result.different - len(result.singles)
     tried = sum(single.equal for single in result.singles)
-    pairs = f" and {format_count(result.pairs_tried, 'pair')} of them" if result.pairs_tried else ""
+    pairs = f" and {format_count(result.pairs_tried, 'pair')}" if result.pairs_tried else ""
     found = [
-        f"Tried {'' if left else 'all '}{format_count(tried, 'single failure')}{pairs}, in "
+        f"Tested {'' if left else 'all '}{format_count(tried, 'single failure')}{pairs} in "
         f"{format_count(result.runs, 'simulated run')}; equivalent parts are tested once."
     ]
     if result.deaths_only:
         found = [_deaths_tried(result, tried)]
     if left and result.deaths_only:
         found.append(
-            f"{format_count(result.failures - tried, 'other')} could not be tried in time."
+            f"{format_count(result.failures - tried, 'other')} could not be tested in time."
         )
     elif left:
         others = format_count(result.failures - tried, "failure")
-        found.append(f"{others}, and all pairs, were not tried: their downtime is missing.")
+        found.append(f"{others} and all pairs were not tested, so their downtime is missing.")
     elif not result.complete:
         failed = [f"{it.failure} ({it.problem})" for it in result.singles if it.problem]
-        found.append(f"Runs have failed, so their downtime is missing: {format_names(failed, 3)}.")
+        found.append(f"Some runs failed, so their downtime is missing: {format_names(failed, 3)}.")
     elif not (result.has_all_pairs or result.deaths_only):
         left = result.pairs - result.pairs_tried
         which = format_count(left, "pair") if result.pairs_planned else "Pairs"
         verb, who = ("was", "it") if left == 1 else ("were", "they")
-        found.append(f"{which} {verb} not tried: {who} {could_add(result)}.")
+        found.append(f"{which} {verb} not tested: {who} {could_add(result)}.")
     if untried := result.untried_racks_and_arrays:
         found.append(f"That includes {format_names(untried, 3)}, which could be worse.")
     if lost := result.runs_with_lost_data:
@@ -212,7 +212,7 @@ def extent(result: SurveyResult) -> list[str]:
 def _deaths_tried(result: SurveyResult, tried: int) -> str:
     how_many = f"all {tried:,}" if tried == result.failures else f"{tried:,}"
     return (
-        f"Tried {how_many} deaths of a host, a rack, a switch or an array, in "
+        f"Tested {how_many} host, rack, switch and array failures in "
         f"{format_count(result.runs, 'simulated run')}; equivalent parts are tested once."
     )
 
@@ -221,9 +221,9 @@ def could_add(result: SurveyResult) -> str:
     """Return what the untried pairs of a survey with all single failures could do."""
     bounds_s = [it.untried_pairs_s for it in result.services if it.untried_pairs_s is not None]
     if not bounds_s:
-        return "could lose volumes with the disks of a host, and so add any downtime"
+        return "could destroy volumes along with a host's disks, and so add any amount of downtime"
     if not any(bounds_s):
-        return "would add nothing to the year, but could show more weak spots"
+        return "wouldn't add to the yearly downtime, but could reveal more weak spots"
     return f"could add at most {at_most(max(bounds_s))} a year to any service"
 
 
@@ -232,30 +232,33 @@ def _shortcuts(result: SurveyResult) -> Iterator[str]:
     if result.refuted_runs:
         runs = format_count(result.refuted_runs, "run")
         yield (
-            f"{runs} with shortcuts gave a different result when repeated exactly, so the "
-            "shortcuts were turned off."
+            f"{runs} with shortcuts gave a different result when repeated exactly, so shortcuts "
+            "were disabled."
         )
     if result.quick_runs:
         yield (
-            f"To save time, {format_count(result.quick_runs, 'run')} sent no requests to "
+            f"To save time, {format_count(result.quick_runs, 'run')} skipped requests to "
             "unaffected VMs."
         )
     if len(result.cells) > 1:
-        yield "Each run simulated only the clusters that its failure can reach."
+        yield "Each run simulated only the clusters that its failure can affect."
     if why := result.why_extrapolated:
-        yield f"The time until rebuilds and disk timeouts was extrapolated, since {why}."
+        yield f"The time until rebuilds and disk timeouts was extrapolated because {why}."
     if result.unfinished:
-        yield f"These trials were cut off, and may be wrong: {format_names(result.unfinished, 3)}."
+        yield f"These trials were cut short and may be wrong: {format_names(result.unfinished, 3)}."
     spots, confirmed = len(result.weak_spots), sum(each.confirmed for each in result.weak_spots)
     if result.failed_repetitions:
         failed = format_names(result.failed_repetitions, 3)
-        yield f"Repetitions have failed, so these results with shortcuts are unconfirmed: {failed}."
+        yield (
+            "Some exact reruns failed, so these results from runs with shortcuts are unconfirmed: "
+            f"{failed}."
+        )
     elif confirmed < spots and result.deaths_only:
-        yield "No exact run has confirmed the weak spots; --exact sends all requests."
+        yield "The weak spots weren't confirmed by exact runs; use --exact to send all requests."
     elif confirmed < spots:
         yield f"Exact runs confirmed {confirmed} of {spots} weak spots within the time limit."
     elif spots and (result.quick_runs or result.refuted_runs):
-        yield "An exact run confirmed each weak spot."
+        yield "Each weak spot was confirmed by an exact run."
 
 
 def remarks(spot: WeakSpot) -> list[str]:

@@ -36,8 +36,8 @@ _RARE_SAMPLES_S = 60.0
 
 #: The failures that a quick survey leaves out.
 NOT_TRIED = (
-    "Not tried: hangs, site-wide power cuts, faults of links and of single VMs, full datastores, "
-    "the loss of the VRM, and two failures at once. A survey without --quick tries them."
+    "Not tested: hangs, site-wide power cuts, link faults, single-VM faults, full datastores, "
+    "loss of the VRM, and two failures at once. Run without --quick to test them."
 )
 
 
@@ -53,8 +53,8 @@ def assumptions_of(
     if some service can depend on one. ``facts`` are those of ``unknown_facts``.
     """
     return (
-        "Downtime is for an average year, starting from the initial placement of the VMs. Its "
-        "range is a 90 % confidence interval, which reflects the uncertainty of the failure rates.",
+        "Downtime is for an average year, starting from the initial VM placement. Its range is a "
+        "90 % confidence interval that reflects the uncertainty in the failure rates.",
         f"The {timers_of(datacenter)}.",
         *_hosts_that_stay_on(datacenter),
         *facts,
@@ -65,8 +65,8 @@ def assumptions_of(
         *_single_parts(datacenter),
         *_switches(datacenter),
         *_rare_samples(datacenter),
-        "Not counted: three failures at once, planned work, defects in the software of services, "
-        "and the loss of a site.",
+        "Not counted: three failures at once, planned work, bugs in the services' software, and "
+        "loss of a site.",
     )
 
 
@@ -88,9 +88,9 @@ def assumption_of_bound(extra_s: float) -> str:
     """Return what the bound of untried pairs takes for granted."""
     extra = format_duration(60.0 * math.ceil(extra_s / 60.0))
     return (
-        "The most that untried pairs could add is for the same rates. It assumes that each stops "
-        f"all services that depend on its clusters until one part is back, and for {extra} more "
-        "for restarts and an operator, but loses no volumes."
+        "The upper limit for untested pairs uses the same rates. It assumes that each pair stops "
+        f"all services that depend on its clusters until one part is back, plus {extra} for "
+        "restarts and an operator, and that no volumes are lost."
     )
 
 
@@ -111,13 +111,15 @@ def _storage(datacenter: Datacenter) -> Iterator[str]:
     pools = pools_at_launch(datacenter)
     for name, pool in pools.items():
         if pool.missing:
-            yield f"Datastore {name} lacks {format_names(pool.missing, _NAMED)} from the start."
+            yield (
+                f"Datastore {name} is missing {format_names(pool.missing, _NAMED)} from the start."
+            )
     if down := sorted(outages_of(pools)):
-        yield f"Not judged, with blocked or lost volumes: {format_names(down, _NAMED)}."
+        yield f"Not evaluated because of blocked or lost volumes: {format_names(down, _NAMED)}."
     if datacenter.pools and not has_disk_losses(datacenter):
         yield (
-            "Hosts are assumed to return with their data. Lost disks, which can lose volumes for "
-            "good, are tried only if failure_rates in the file names disk_loss."
+            "Hosts are assumed to come back with their data. Disk loss, which can destroy volumes "
+            "permanently, is tested only if the file's failure_rates includes disk_loss."
         )
 
 
@@ -126,12 +128,12 @@ def _services(datacenter: Datacenter, basis: Basis) -> Iterator[str]:
         each = "running VM" if basis is Basis.VMS else "group of VMs with clients"
         objective = 100.0 * datacenter.services[0].objective
         yield (
-            f"The file names no services, so each {each} counts as one, with an objective of "
-            f"{objective:.10g} %."
+            f"The file doesn't define any services, so each {each} counts as one, with an "
+            f"objective of {objective:.10g} %."
         )
     served = set(vms_of(datacenter.services))
     if others := sum(vm.lasting and vm.spec.name not in served for vm in datacenter.vms):
-        yield f"Not judged: {format_count(others, 'running VM')} outside any service."
+        yield f"Not evaluated: {format_count(others, 'running VM')} outside any service."
 
 
 def _operator(rates: Sequence[FailureRate]) -> str:
@@ -141,9 +143,9 @@ def _operator(rates: Sequence[FailureRate]) -> str:
         if rate.failure == "VM hangs" and rate.source
     )
     return (
-        f"An operator is assumed to need {format_duration(OPERATOR_S)} after a repair to start the "
-        f"VMs that stay off{next(guests, '')}. That counts as downtime; since nothing ensures "
-        "it, no objective that depends on it counts as met."
+        f"An operator is assumed to need {format_duration(OPERATOR_S)} after a repair to start "
+        f"the VMs that stay off{next(guests, '')}. This counts as downtime, and because it isn't "
+        "guaranteed, an objective that depends on it never counts as met."
     )
 
 
@@ -152,19 +154,22 @@ def _rates(rates: Sequence[FailureRate]) -> Iterator[str]:
     if own := [f"'{rate.failure}'" for rate in rates if rate.source == THE_FILE]:
         others = f"; the others are {defaults}" if len(own) < len(rates) else ""
         names = format_names(own, _NAMED)
-        yield f"Rates and repair times are those of the file for {names}{others}."
+        yield f"Rates and repair times for {names} come from the file{others}."
     elif rates:
-        yield f"Rates and repair times are {defaults}; failure_rates in the file replaces them."
+        yield (
+            f"Rates and repair times are {defaults}; set failure_rates in the file to override "
+            "them."
+        )
 
 
 def _hosts_that_stay_on(datacenter: Datacenter) -> Iterator[str]:
     for cluster in shrinking_clusters(datacenter):
         boot_s = max(host.boot_s for host in datacenter.hosts if host.cluster == cluster)
-        longer = f", up to {format_duration(boot_s)} longer" if boot_s else ""
+        longer = f", which takes up to {format_duration(boot_s)}" if boot_s else ""
         yield (
-            f"No further host of cluster {cluster} is assumed to be on standby. Once power "
-            "management has switched spare hosts off, VMs share fewer hosts, and restarts can wait "
-            f"for the boot of one{longer}; survey with --now then."
+            f"The survey assumes that no more hosts in cluster {cluster} go on standby. Once DPM "
+            "has powered off spare hosts, VMs share fewer hosts, and restarts may have to wait "
+            f"for a host to boot{longer}; survey again with --now at that point."
         )
 
 
@@ -173,8 +178,8 @@ def _rare_samples(datacenter: Datacenter) -> Iterator[str]:
         every_s = sampled_every_s(cluster, datacenter.heartbeat_interval_s)
         if cluster.planned and every_s > _RARE_SAMPLES_S:
             yield (
-                f"In cluster {cluster.name}, a VM without room waits up to "
-                f"{format_duration(every_s)} for DRS to begin; half of that is assumed."
+                f"In cluster {cluster.name}, a VM that doesn't fit waits up to "
+                f"{format_duration(every_s)} for DRS to start; the survey assumes half of that."
             )
 
 
@@ -182,12 +187,14 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
     """Yield the parts that everything stands on. A file that is silent about them has one each."""
     stated = {each.kind for each in datacenter.unknowns}
     if has_only_default_rack(datacenter) and UnknownKind.RACK not in stated:
-        yield "All hosts are assumed to be in one rack, since the file names no second one."
+        yield (
+            "All hosts are assumed to be in one rack because the file doesn't specify a second one."
+        )
     has_one_array = len(datacenter.arrays) == 1 and not datacenter.pools
     if has_one_array and not datacenter.arrays[0].standby and UnknownKind.ARRAY not in stated:
         yield (
-            "All volumes are assumed to be on one array without a standby, since the file names "
-            "no second one."
+            "All volumes are assumed to be on one array without a standby because the file "
+            "doesn't specify a second one."
         )
     if datacenter.hosts_per_actor > 1:
         yield (
@@ -204,12 +211,12 @@ def _switches(datacenter: Datacenter) -> Iterator[str]:
     top = top_switches(datacenter.network.wiring)
     racks = list(dict.fromkeys(host.rack for host in datacenter.hosts))
     if len(top) == 1:
-        yield f"All users are assumed to come through switch {top[0]}, which is not redundant."
+        yield f"All users are assumed to connect through switch {top[0]}, which is not redundant."
     else:
         yield f"Users, arrays and the VRM are assumed to be connected to each of {some_of(top)}."
     if racks == (others or [first]):
         joined = f", and switch {first} connects them" if others else ""
         yield (
-            f"Each rack is assumed to have one switch with the name of the rack{joined}; "
-            "networks.physical_switches in the file sets the switches."
+            f"Each rack is assumed to have one switch, named after the rack{joined}; set "
+            "networks.physical_switches in the file to change that."
         )

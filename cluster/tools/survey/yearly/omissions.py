@@ -42,7 +42,7 @@ def staying_down(survey: Survey) -> dict[str, str]:
             continue
         text = ", then ".join(map(str, measured.failures))
         for name in (name for name, harm in measured.harms.items() if harm.needs_operator):
-            found.setdefault(name, f"after '{text}' it stays down until an operator intervenes")
+            found.setdefault(name, f"after '{text}', it stays down until an operator intervenes")
     off = {vm for vm, starter in survey.outlook.starters.items() if starter is Starter.OPERATOR}
     without_room = _without_room_for_autostart(survey)
 
@@ -53,18 +53,19 @@ def staying_down(survey: Survey) -> dict[str, str]:
     for name in survey.outlook.broken(off | without_room) if without_room else ():
         found.setdefault(
             name,
-            f"failovers can take the room of {names(name, without_room)} while the host boots, and "
-            "autostart then fails",
+            f"failovers can use up the capacity for {names(name, without_room)} while the host "
+            "boots, so autostart fails",
         )
     for name in survey.outlook.broken(off):
         found[name] = (
-            f"nothing restarts {names(name, off)} after a host failure, since high availability "
-            "is off"
+            f"nothing restarts {names(name, off)} after a host failure because HA is disabled"
         )
     for each in reversed(survey.findings):
         if each.harm.loses_data:
             case = each.result.case
-            found[each.service] = f"after '{case}' its volumes are lost, and no restore is counted"
+            found[each.service] = (
+                f"after '{case}', its volumes are lost, and restoring them isn't counted"
+            )
     return found
 
 
@@ -125,9 +126,9 @@ def with_fewer_hosts(datacenter: Datacenter) -> dict[str, str]:
         vms = (*dependencies.vms_of(service.name), *managers)
         if own := shrinking.intersection(map(clusters.get, vms)):
             found[service.name] = (
-                f"power management can gather the VMs of cluster {min(own)} on fewer hosts, so "
-                "that restarts wait for the boot of a host; survey with --now once it has, or "
-                "raise least_hosts to the number of hosts that are on"
+                f"DPM can consolidate the VMs in cluster {min(own)} onto fewer hosts, so that "
+                "restarts have to wait for a host to boot; survey with --now once it has, or "
+                "raise least_hosts to the number of powered-on hosts"
             )
     return found
 

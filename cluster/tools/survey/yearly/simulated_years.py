@@ -219,11 +219,11 @@ def _needed_orders(world: SimulatedWorld) -> Iterator[tuple[str, str]]:
 def _problem(outcome: RunOutcome) -> str:
     after = f"after {format_duration(float(round(outcome.simulated_s)))}"
     if outcome.failure is not None:
-        return f"the simulated world failed {after}: {outcome.failure.text}"
+        return f"the simulation failed {after}: {outcome.failure.text}"
     if outcome.violations:
         first = outcome.violations[0]
         return f"invariant '{first.invariant}' {after}: {first.text}"
     if outcome.interrupted and outcome.quiet is not None:
         causes = "; ".join(each.why for each in outcome.quiet.not_skipped[:1])
-        return f"a year would take days: time is not skipped, since {causes}"
+        return f"simulating a year would take days: time can't be skipped because {causes}"
     return ""

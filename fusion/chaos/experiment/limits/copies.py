@@ -70,7 +70,7 @@ def copies_without_used_data(question: Question) -> Iterator[str]:
             and (data_bytes := _data_behind(order, question))
         ):
             amount = f"the {format_size(data_bytes)}" if order.vm else "the data"
-            yield f"'{order.command.name}' takes no time or space for {amount} of 'used'."
+            yield f"'{order.command.name}' takes no time or space for {amount} in 'used'."
 
 
 def moves_without_used_data(question: Question) -> Iterator[str]:
@@ -84,7 +84,7 @@ def moves_without_used_data(question: Question) -> Iterator[str]:
         meets_fault = any(order.at_s <= fault.began_s < order.at_s + full_s for fault in run.faults)
         is_late = question.limits_orders and question.could_fail_after(full_s)
         if empty_bytes and (is_late or meets_fault):
-            yield f"Without 'used', volumes move at once; full ones take {format_span(full_s)}."
+            yield f"Without 'used', volumes move instantly; full ones take {format_span(full_s)}."
 
 
 def moves_beside_disk_loads(question: Question) -> Iterator[str]:
@@ -93,7 +93,7 @@ def moves_beside_disk_loads(question: Question) -> Iterator[str]:
     if not any(_data_behind(order, question) for order in orders):
         return
     if question.limits_latency:
-        yield "A volume move slows no guest down; a real one loads both arrays."
+        yield "A volume move doesn't slow guests down; a real one loads both arrays."
     moved = [spec for order in orders for spec in _vms_of(order, question)]
     writers = {spec.name: _written_bytes_s(spec) for spec in moved if _written_bytes_s(spec)}
     busy_share = sum(writers.values()) / move_bytes_s(question.site)
@@ -101,7 +101,7 @@ def moves_beside_disk_loads(question: Question) -> Iterator[str]:
     is_endless = busy_share >= 1.0
     is_in_doubt = is_endless or question.could_fail_after(lasted_s / (1.0 - busy_share) - lasted_s)
     if question.limits_orders and writers and is_in_doubt:
-        yield f"The writes of {some_of([*writers])} don't prolong the move; real ones do."
+        yield f"Writes by {some_of([*writers])} don't prolong the move; real ones do."
 
 
 def instant_snapshot_merges(question: Question) -> Iterator[str]:

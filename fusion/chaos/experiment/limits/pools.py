@@ -64,14 +64,14 @@ def instant_catch_up(question: Question) -> Iterator[str]:
         else:
             is_in_doubt = question.limits_downtime or question.limits_data_loss
         if early and is_in_doubt:
-            yield f"A returning host of pool {name} is current at once; a real one must resync."
+            yield f"A host rejoining pool {name} is in sync immediately; a real one must resync."
 
 
 def free_rebuild(question: Question) -> Iterator[str]:
     for name, pool in _pools(question) if question.limits_latency else ():
         absences = (it for own in _absences(pool, question.run).values() for it in own)
         if any(back_s - left_s > pool.rebuild_after_s for left_s, back_s in absences):
-            yield f"The rebuild of pool {name} slows no guest down; a real one does."
+            yield f"Rebuilding pool {name} doesn't slow guests down; a real rebuild does."
 
 
 def ceph_full_ratio(question: Question) -> Iterator[str]:
@@ -91,7 +91,7 @@ def ceph_full_ratio(question: Question) -> Iterator[str]:
         volumes = (it for spec in question.specs for it in spec.volumes if it.datastore == name)
         takes_writes = share_of[name] < 1.0 or not all(volume.thin for volume in volumes)
         if pool.kind is PoolKind.CEPH and share_of[name] >= CEPH_FULL_SHARE and takes_writes:
-            yield f"Pool {name} still takes writes; real Ceph stops all of them at 95 % full."
+            yield f"Pool {name} still accepts writes; real Ceph blocks all writes at 95 % full."
 
 
 def _pools(question: Question) -> list[tuple[str, PoolSpec]]:

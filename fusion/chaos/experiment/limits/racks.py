@@ -9,8 +9,8 @@ from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.units import format_duration
 
 _MIRRORED = (
-    " An array that is mirrored between rooms has standby: true; see "
-    "'fusion docs array-pairs#stretched-clusters'."
+    " For an array mirrored between rooms, set standby: true; see 'fusion docs "
+    "array-pairs#stretched-clusters'."
 )
 
 
@@ -32,7 +32,7 @@ def spared_arrays(question: Question) -> Iterator[str]:
         more = f" Its other node is {arrays[0].nodes[1]}."
     lasts = "" if loss.to_the_end else f", lasts: {format_duration(loss.lasts_s)}"
     yield (
-        f"Storage arrays are in no rack, so all stayed up. If {target} stands in "
-        f"{loss.targets.rack}, add the fault "
-        f"{{kind: {kind}, at: {format_duration(loss.at_s)}{lasts}, targets: {target}}}.{more}"
+        f"Storage arrays aren't assigned to racks, so all stayed up. If {target} is in "
+        f"{loss.targets.rack}, add the fault {{kind: {kind}, at: "
+        f"{format_duration(loss.at_s)}{lasts}, targets: {target}}}.{more}"
     )

@@ -42,6 +42,6 @@ def sequential_autostarts(question: Question) -> Iterator[str]:
     later_s = ONBOOT_GAP_S * (guests[host] - 1)
     if later_s > 0 and question.could_fail_after(later_s):
         yield (
-            f"A real {host} starts its {guests[host]} guests one by one, the last "
+            f"In reality, {host} starts its {guests[host]} guests sequentially, the last one "
             f"{format_span(later_s)} later."
         )

@@ -36,8 +36,8 @@ def thin_growth(question: Question) -> Iterator[str]:
         free_bytes = store.capacity_bytes - question.allocated_bytes[store.name]
         if 0 < free_bytes < written_bytes[store.name]:
             yield (
-                f"Disk loads don't grow thin volumes; real ones could fill the free "
-                f"{format_size(free_bytes)} of {store.name}."
+                "Disk loads don't grow thin volumes; real ones could fill the "
+                f"{format_size(free_bytes)} free on {store.name}."
             )
 
 
@@ -64,7 +64,7 @@ def used_data_at_second_site(question: Question) -> Iterator[str]:
     data_bytes = sum(volume.data_bytes for volume in volumes)
     if site.second_site is not None and data_bytes and not copied.isdisjoint(question.vms):
         name, data = site.second_site.datacenter.name, format_size(data_bytes)
-        yield f"The {data} of 'used' take no space at site {name}, and no time for a first copy."
+        yield f"The {data} in 'used' takes no space at site {name}, and no time to copy initially."
 
 
 def _with_thin_volumes(question: Question) -> set[str]:

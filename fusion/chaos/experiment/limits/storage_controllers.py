@@ -26,6 +26,6 @@ def failed_controllers(question: Question) -> Iterator[str]:
         vms = sorted(vm for vm in failed if of_hosts[vm] in site.pools[pool].hosts)
         if vms:
             yield (
-                f"Pool {pool} does not depend on {some_of(vms)} here. To test the loss of a "
-                "storage controller, cut its host off with partition and planes: storage."
+                f"Pool {pool} doesn't depend on {some_of(vms)} here. To test losing a storage "
+                "controller, cut off its host using partition with planes: storage."
             )

@@ -37,9 +37,10 @@ def copies_over_lossy_line(question: Question) -> Iterator[str]:
     line = site.second_site.line
     if load.change_bps > tcp_rate_bps(line):
         yield (
-            f"Copies use the whole line despite its loss of {format_percent(line.loss)}. One real "
-            f"TCP connection gets about {format_rate(tcp_rate_bps(line))}, and the copied VMs "
-            f"write {format_rate(load.change_bps)}. Write the measured rate as bandwidth."
+            f"Replication uses the whole site link despite {format_percent(line.loss)} packet "
+            f"loss. A real TCP connection gets about {format_rate(tcp_rate_bps(line))}, and the "
+            f"replicated VMs write {format_rate(load.change_bps)}. Set bandwidth to the measured "
+            "rate."
         )
 
 
@@ -56,8 +57,8 @@ def loads_over_narrow_links(question: Question) -> Iterator[str]:
     total_bps = sum(rates_bps.values())
     if total_bps > least_bps:
         yield (
-            f"Disk loads take no bandwidth of links. Those of {some_of([*rates_bps])} need up to "
-            f"{format_rate(total_bps)}, and a fault leaves {format_rate(least_bps)}."
+            f"Disk loads don't use link bandwidth. The loads on {some_of([*rates_bps])} need up "
+            f"to {format_rate(total_bps)}, but a fault leaves {format_rate(least_bps)}."
         )
 
 
@@ -68,8 +69,8 @@ def migrations_over_poor_links(question: Question) -> Iterator[str]:
         vms = {migration.vm for migration in run.migrations if _crosses(migration, fault)}
         if vms:
             yield (
-                f"The fault {fault.kind} did not lower the speed at which {some_of(sorted(vms))} "
-                "migrated. For that, write a smaller migration_network in the datacenter file."
+                f"The {fault.kind} fault didn't slow down migrating {some_of(sorted(vms))}. To "
+                "test that, lower migration_network in the datacenter file."
             )
 
 
@@ -82,7 +83,10 @@ def moves_over_poor_links(question: Question) -> Iterator[str]:
     ended_s = max(order.ended_s or run.lasted_s for order in run.orders)
     for fault in _slowing_faults(question, STORAGE):
         if fault.began_s < ended_s and fault.ended_s > min(began_s):
-            yield f"The fault {fault.kind} did not slow the move down; lower storage.move_rate."
+            yield (
+                f"The {fault.kind} fault didn't slow down the move; lower storage.move_rate "
+                "instead."
+            )
 
 
 def _slowing_faults(question: Question, plane: str) -> list[ObservedFault]:

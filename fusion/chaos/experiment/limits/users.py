@@ -18,21 +18,20 @@ from fusion.chaos.splits.ends import besides_hosts
 from fusion.spec import Datacenter
 
 _NO_TRAFFIC = (
-    "Services count a VM as up while it answers clients. To measure cuts between VMs, add "
-    "'traffic' to the datacenter file, and name it as 'over' in the needs of the service."
+    "Services count a VM as up while it responds to clients. To measure cuts between VMs, add "
+    "'traffic' to the datacenter file and reference it with 'over' in the service's needs."
 )
 _NO_REPLICATION = (
-    "Lost data is measured on the disks of each VM. Replication between VMs is not modelled, so "
-    "a real new leader may lack the last writes."
+    "Data loss is measured on each VM's disks. Replication between VMs isn't modelled, so a real "
+    "new leader may be missing the latest writes."
 )
 _ON_ITS_OWN = (
-    "Each VM answers its clients without waiting for the VMs that it depends on. To measure what "
-    "users see, group the VMs under 'services' in the datacenter file, and use the service "
-    "figures."
+    "Each VM responds to clients without waiting for the VMs it depends on. To measure what users "
+    "see, group the VMs under 'services' in the datacenter file and use the service measurements."
 )
 _POOR_LINKS = (
-    "A VM counts as reached while any request gets through a slow or lossy link. The figure "
-    "availability counts failed requests; it needs 'clients' in the datacenter file."
+    "A VM counts as reachable while any request gets through a slow or lossy link. To count "
+    "failed requests, use availability; it needs 'clients' in the datacenter file."
 )
 
 
@@ -83,8 +82,8 @@ def leading_minorities(question: Question) -> Iterator[str]:
     for group in dict.fromkeys(each for each in question.groups if each.kind is GroupKind.PRIMARY):
         if 2 < len(group.vms) <= 2 * len(silent.intersection(group.vms)):
             yield (
-                f"Any one member of {group} is assumed to lead alone. If it needs the votes of a "
-                "majority, as in MongoDB or etcd, write majority in place of primary."
+                f"Any member of {group} is assumed able to lead alone. If it needs a majority "
+                "vote, as in MongoDB or etcd, use majority instead of primary."
             )
 
 
