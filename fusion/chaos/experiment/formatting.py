@@ -93,8 +93,8 @@ class FigureKey:
 
     @property
     def title(self) -> str:
-        """The name in words, as a heading: ``Longest gap of web-*``, ``VMs running, share``."""
-        suffix = ", share" if self.figure.endswith("_share") else ""
+        """The name in words, as a heading: ``Longest gap of web-*``, ``VMs running (share)``."""
+        suffix = " (share)" if self.figure.endswith("_share") else ""
         return f"{capitalised(self.phrase)}{suffix}"
 
     @property

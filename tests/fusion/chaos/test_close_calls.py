@@ -39,7 +39,7 @@ def calls_in(run, left_out, **conditions):
 def test_an_expectation_is_close_within_the_error(comparison, bound, error, is_close):
     expected = (Condition("rto_s", comparison, bound),)
     calls = calls_in(run_with(rto_s=20.0), LeftOut(errors={"rto_s": error}), expectations=expected)
-    assert calls == ["rto_s is too near its limit for the shortcuts"] * is_close
+    assert calls == ["rto_s is too close to its limit for shortcuts"] * is_close
 
 
 @pytest.mark.parametrize(
@@ -56,11 +56,11 @@ def test_a_gauge_that_passes_its_limit_in_a_skip_is_close(down, is_close):
     run = run_with(down=down, skipped=range(41, 60))
     hypotheses = (Hypothesis("all run", ALL_RUN, When.CONTINUOUS, tolerance_s=80.0),)
     calls = calls_in(run, LeftOut(skips=((40.0, 60.0),)), hypotheses=hypotheses)
-    assert calls == ["vms_running passed its limit in skipped time"] * is_close
+    assert calls == ["vms_running crossed its limit during skipped time"] * is_close
 
 
 def test_a_loss_of_entries_that_were_not_written_is_close_without_any_condition():
     left_out = LeftOut(errors={"lost_entries": math.inf})
     assert calls_in(run_with(lost_entries=3.0), left_out) == [
-        "entries were lost from a time in which not all were written"
+        "entries were lost from a period in which some writes were skipped"
     ]

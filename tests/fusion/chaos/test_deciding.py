@@ -120,9 +120,9 @@ def test_no_finding_decides_beside_a_violation(violations, figure):
 @pytest.mark.parametrize(
     ("figure", "words"),
     [
-        ("lost_entries", "not yet on disk were lost by web-01"),
+        ("lost_entries", "not yet on disk were lost on web-01"),
         ("errors", "shop-01 (23)"),
-        ("latency_p95_s", "slow answers from web-"),
+        ("latency_p95_s", "slow responses from web-"),
         ("alarms", "24s: host cna-03 is dead"),
         ("hosts_faulty", "cna-03 (faulty)"),
         ("failovers", "HA restarted web-01"),

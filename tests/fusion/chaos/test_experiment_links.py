@@ -44,7 +44,9 @@ def test_planes_are_those_that_both_ends_use(
 
 def test_what_would_change_nothing_is_refused() -> None:
     check_links(["cna-01"], ["vrm"], PLANES, PARTIES)
-    with pytest.raises(NotFound, match="have no traffic; name other peers"):
+    with pytest.raises(
+        NotFound, match="no traffic between its targets and peers; specify other peers"
+    ):
         check_links(["san-1"], ["san-2"], PLANES, PARTIES)
     with pytest.raises(NotFound, match=r"on storage, only on management$"):
         check_links(["cna-01"], ["vrm"], ["storage"], PARTIES)

@@ -213,7 +213,7 @@ def test_what_lasts_at_the_end_is_a_lower_bound(
     asked = experiment(expectations=(Condition("rto_s", comparison, bound_s),))
     (finding,) = judge(asked, CONTROL, run).findings
     assert finding.judgement is expected
-    assert "after 9s, db did not run again" in finding.sentence.lower()
+    assert "after 9s, db didn't come back" in finding.sentence.lower()
 
 
 def test_a_failure_counts_whether_or_not_the_fault_was_seen() -> None:
@@ -231,7 +231,7 @@ def test_a_broken_invariant_fails_unasked() -> None:
 
 @pytest.mark.parametrize("when", [When.END, When.EDGE])
 def test_nothing_held_at_an_end_that_did_not_come(when: When) -> None:
-    run = replace(a_run("1111"), aborted="It was interrupted at 3.0 s.")
+    run = replace(a_run("1111"), aborted="The run was interrupted at 3.0 s.")
     (finding,) = judge(experiment(hypothesis(when)), CONTROL, run).findings
     assert finding.judgement is Judgement.INCONCLUSIVE
     assert "because the run was aborted" in finding.sentence
@@ -247,9 +247,12 @@ def test_a_fault_that_missed_one_of_its_targets_teaches_nothing_for_sure() -> No
 
 
 def test_what_was_ended_early_is_aborted() -> None:
-    run = replace(a_run("11115555555"), aborted="It was interrupted at 5.0 s.")
+    run = replace(a_run("11115555555"), aborted="The run was interrupted at 5.0 s.")
     verdict = judge(experiment(hypothesis(When.END)), CONTROL, run)
-    assert (verdict.judgement, verdict.why) == (Judgement.ABORTED, "It was interrupted at 5.0 s.")
+    assert (verdict.judgement, verdict.why) == (
+        Judgement.ABORTED,
+        "The run was interrupted at 5.0 s.",
+    )
 
 
 def test_aborts_want_a_value() -> None:
@@ -266,9 +269,9 @@ def a_client(vm: str, requests: int, answered: int) -> ClientResult:
 @pytest.mark.parametrize(
     ("figure", "silent", "why"),
     [
-        ("answered_share", a_client("db", 0, 0), "no request of client-db ended"),
-        ("latency_p95_s", a_client("db", 0, 0), "no request of client-db ended"),
-        ("latency_p95_s", a_client("db", 9, 0), "no request of client-db was answered"),
+        ("answered_share", a_client("db", 0, 0), "no request from client-db completed"),
+        ("latency_p95_s", a_client("db", 0, 0), "no request from client-db completed"),
+        ("latency_p95_s", a_client("db", 9, 0), "no request from client-db was answered"),
         ("answered_share", a_client("db", 9, 0), ""),
         ("answered_share", replace(a_client("db", 0, 0), exists=False), ""),
         ("vms_running_share", a_client("db", 0, 0), ""),

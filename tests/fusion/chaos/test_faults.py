@@ -428,24 +428,24 @@ def test_a_schedule_is_the_same_after_it_was_written_and_read() -> None:
         (
             FaultKind.BANDWIDTH,
             BandwidthLimit(peers=("vrm",), planes=("storage",), bandwidth_bps=1e6),
-            "bandwidth of x from and to vrm on storage (bandwidth_bps 1e+06), from 1 s for 5 s",
+            "bandwidth on x to and from vrm on storage (bandwidth_bps 1e+06), from 1 s for 5 s",
         ),
         (
             FaultKind.FLAPPING,
             LinkFlapping(peers=("vrm",), direction=Direction.IN, down_s=2.0, up_s=3.0),
-            "flapping of x from vrm (down_s 2, up_s 3), from 1 s for 5 s",
+            "flapping on x from vrm (down_s 2, up_s 3), from 1 s for 5 s",
         ),
         (
             FaultKind.FULL_DATASTORE,
             DatastoreFill(),
-            "full_datastore of x to 100 %, from 1 s for 5 s",
+            "full_datastore on x to 100 %, from 1 s for 5 s",
         ),
         (
             FaultKind.GUEST_MEMORY_HOG,
             MemoryHog(rate_bytes_s=5e8),
             "guest_memory_hog of x (rate_bytes_s 5e+08), from 1 s for 5 s",
         ),
-        (FaultKind.ARRAY_HANG, None, "array_hang of x, from 1 s for 5 s"),
+        (FaultKind.ARRAY_HANG, None, "array_hang on x, from 1 s for 5 s"),
     ],
 )
 def test_what_is_not_drawn_is_written_and_read_too(
@@ -473,31 +473,32 @@ GOOD = {"kind": "host_hang", "at_s": 1, "lasts_s": 2.5, "targets": ["cna-01"]}
 @pytest.mark.parametrize(
     ("change", "sentence"),
     [
-        ({"kind": "fire"}, "faults[0].kind: 'fire' is invalid; write one of host_crash, "),
-        ({"at_s": -1}, "faults[0].at_s: -1 is invalid; write seconds, 0 or more"),
-        ({"at_s": float("nan")}, "faults[0].at_s: nan is invalid; write seconds, 0 or more"),
-        ({"lasts_s": True}, "faults[0].lasts_s: True is invalid; write seconds, 0 or more"),
-        ({"targets": "cna-01"}, "faults[0].targets: 'cna-01' is invalid; write a list of names"),
-        ({"targets": []}, "faults[0].targets: [] is invalid; write a list of names"),
-        ({"loss": 0.1}, "faults[0].loss: unknown key; possible here: kind, at_s, lasts_s, targets"),
-        ({"kind": "partition"}, "faults[0].peers: missing; write a list of names"),
+        ({"kind": "fire"}, "faults[0].kind: 'fire' is invalid; expected one of host_crash, "),
+        ({"at_s": -1}, "faults[0].at_s: -1 is invalid; expected seconds, 0 or more"),
+        ({"at_s": float("nan")}, "faults[0].at_s: nan is invalid; expected seconds, 0 or more"),
+        ({"lasts_s": True}, "faults[0].lasts_s: True is invalid; expected seconds, 0 or more"),
+        ({"targets": "cna-01"}, "faults[0].targets: 'cna-01' is invalid; expected a list of names"),
+        ({"targets": []}, "faults[0].targets: [] is invalid; expected a list of names"),
+        ({"loss": 0.1}, "faults[0].loss: unknown key; valid keys: kind, at_s, lasts_s, targets"),
+        ({"kind": "partition"}, "faults[0].peers: missing; expected a list of names"),
         (
             {"kind": "lossy_link", "peers": ["vrm"], "loss": 2},
-            "faults[0].loss: 2 is invalid; write a share from 0 to 1",
+            "faults[0].loss: 2 is invalid; expected a share from 0 to 1",
         ),
         (
             {"kind": "partition", "peers": ["vrm"], "planes": ["bmc"]},
-            "faults[0].planes: ['bmc'] is invalid; write a list of management, storage, ",
+            "faults[0].planes: ['bmc'] is invalid; expected a list of management, storage, ",
         ),
         (
             {"kind": "partition", "peers": ["vrm"], "direction": "up"},
-            "faults[0].direction: 'up' is invalid; write one of both, out, in",
+            "faults[0].direction: 'up' is invalid; expected one of both, out, in",
         ),
         (
             {"kind": "clock_offset", "offset_s": float("inf")},
-            "faults[0].offset_s: inf is invalid; write seconds, negative where it is behind",
+            "faults[0].offset_s: inf is invalid; expected seconds, negative for a clock that is "
+            "behind",
         ),
-        ({"kind": "load_burst"}, "faults[0].percent: missing; write per cent, 0 or more"),
+        ({"kind": "load_burst"}, "faults[0].percent: missing; expected percent, 0 or more"),
     ],
 )
 def test_a_mistake_in_a_written_schedule_names_its_place(
@@ -515,7 +516,7 @@ def test_what_is_no_schedule_is_refused() -> None:
         with pytest.raises(InvalidInput, match="faults"):
             from_records(nothing)
     short = {key: value for key, value in GOOD.items() if key != "at_s"}
-    with pytest.raises(InvalidInput, match=r"faults\[1\]\.at_s: missing; write seconds"):
+    with pytest.raises(InvalidInput, match="faults\\[1\\]\\.at_s: missing; expected seconds"):
         from_records([GOOD, short])
 
 
@@ -527,8 +528,8 @@ def test_a_fault_says_what_it_is() -> None:
         {**GOOD, "kind": "load_burst", "targets": ["web"], "percent": 50},
     ]
     assert [str(fault) for fault in from_records(records)] == [
-        "host_crash of cna-01, cna-02, from 1 s for 2.5 s",
-        "partition of cna-01 from and to vrm on service, from 1 s for 2.5 s",
-        "slow_link of cna-01 from vrm (latency_s 0.2), from 1 s for 2.5 s",
-        "load_burst of web by 50 %, from 1 s for 2.5 s",
+        "host_crash on cna-01, cna-02, from 1 s for 2.5 s",
+        "partition on cna-01 to and from vrm on service, from 1 s for 2.5 s",
+        "slow_link on cna-01 from vrm (latency_s 0.2), from 1 s for 2.5 s",
+        "load_burst on web by 50 %, from 1 s for 2.5 s",
     ]

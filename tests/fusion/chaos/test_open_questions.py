@@ -33,7 +33,7 @@ CASES = {
     "outage by an order": (ordered(20.0), DOWN, "observed"),
     "migration in the control": (PAUSED, DOWN, "observed"),
     "violation in the control": (replace(QUIET, violations=("x",)), DOWN, "inconclusive"),
-    "abort": (QUIET, replace(QUIET, aborted="It was interrupted."), "aborted"),
+    "abort": (QUIET, replace(QUIET, aborted="The run was interrupted."), "aborted"),
 }
 
 
@@ -45,4 +45,4 @@ def test_only_a_violation_fails_and_only_missing_effects_or_a_bad_control_leave_
 
 def test_an_incomplete_record_is_not_told_as_no_harm():
     verdict = judge(EXPERIMENT, QUIET, replace(QUIET, unrecorded="a journal is damaged"))
-    assert verdict.why == "It is unknown what became of the VMs, since a journal is damaged."
+    assert verdict.why == "The VMs' final state is unknown because a journal is damaged."

@@ -217,13 +217,13 @@ def with_cards(*planes):
 @pytest.mark.parametrize(
     ("file", "fault", "words"),
     [
-        (lab({}), between("h*"), 'write peers: "*"'),
-        (lab({}), between("h*", "slow_link", latency=1), 'write peers: "*"'),
+        (lab({}), between("h*"), 'add peers: "*"'),
+        (lab({}), between("h*", "slow_link", latency=1), 'add peers: "*"'),
         (lab({}), between("h* / *"), ""),
         (lab({}), between("h* / vrm"), ""),
         (lab({}), between("h1 h2"), ""),
         (lab({}), between("h*", planes=["storage"]), ""),
-        (lab({"hosts_per_process": 2}), between("h1"), "h1 still reaches h2"),
+        (lab({"hosts_per_process": 2}), between("h1"), "h1 can still reach h2"),
         (lab({"hosts_per_process": 2}), between("h1 h2"), ""),
         (in_racks(ARRAY_PAIR, *"aab"), between("h1 h2 / h3"), "reach san-1-a and san-1-b"),
         (in_racks(ARRAY_PAIR, *"aab"), between("h1 h2 / h3 san-1-b"), "reach san-1-a ("),

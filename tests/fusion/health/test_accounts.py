@@ -121,11 +121,11 @@ def test_a_need_waits_for_the_vm_whose_return_meets_it():
     waits = [wait("order", 10, 150, "web-1"), wait("guest-boot", 50, 80, "web-2")]
     shop, portal = all_accounts(facts_of({"web-1": [(10, 150)], "web-2": [(50, 80)]}, *waits))
 
-    assert format_causes(shop) == "2s takeover from web-1, 30s boot of web-2"
+    assert format_causes(shop) == "2s takeover from web-1, 30s booting web-2"
     assert format_causes(portal) == format_causes(shop)
     assert (
         format_need(portal)
-        == "portal needs shop, which needs any web-*; web-1, web-2 did not answer"
+        == "portal needs shop, which needs any web-*; web-1, web-2 didn't respond"
     )
     assert len(shop.outages()) == 2
 
@@ -142,11 +142,11 @@ def test_an_open_outage_has_an_end_unless_any_wait_lacks_a_timer():
     assert lines(fencing) == [
         "down: shop for 50s, portal for 50s",
         "now: fencing of h1 (storage.lease), about 1m15s more",
-        "then: boot of db, 1m, if a host has room",
+        "then: booting db, 1m, if a host has room",
     ]
     assert lines(fencing, wait("pool-blocked", 160))[1:] == [
         "now: pool tank blocked",
-        "no timer ends this; it needs a repair or an operator",
+        "won't recover automatically; it needs a repair or an operator",
     ]
 
 

@@ -18,9 +18,13 @@ TAKEOVER = ActiveAlarm("vrm.takeover", "minor", "", "the standby has taken over"
         (Observations(services={"shop": "up"}), Level.OK, "All is well"),
         (Observations(vms=VmCounts(starting=3)), Level.OK, "3 VMs are starting"),
         (Observations(services={"a": "down"}, vrm_answers=False), Level.OUTAGE, "a is down"),
-        (Observations(unanswered=["db"]), Level.OUTAGE, "Clients of db get no answer"),
+        (Observations(unanswered=["db"]), Level.OUTAGE, "db is not responding to clients"),
         (Observations(vms=VmCounts(frozen=1)), Level.OUTAGE, "1 VM is frozen"),
-        (Observations(lost_site="a", vms=VmCounts(silent=2)), Level.OUTAGE, "Site a has no power"),
+        (
+            Observations(lost_site="a", vms=VmCounts(silent=2)),
+            Level.OUTAGE,
+            "Site a has lost power",
+        ),
         (Observations(services={"a": "unknown"}), Level.UNKNOWN, "a is not measured"),
         (
             Observations(hosts_down=dict.fromkeys("abc", HostTrouble.DEAD)),
@@ -36,7 +40,7 @@ TAKEOVER = ActiveAlarm("vrm.takeover", "minor", "", "the standby has taken over"
         (
             Observations(alarms=[TAKEOVER, ActiveAlarm("host.clock", "major", "", "wrong clock")]),
             Level.DEGRADED,
-            "2 active alarms; the most urgent: wrong clock",
+            "2 active alarms; most urgent: wrong clock",
         ),
     ],
 )

@@ -196,10 +196,10 @@ CONTINUED = VmFate("b", FateKind.CONTINUED, 50, 12)
     ("fates", "words"),
     [
         ([], "no VM went down"),
-        ([RESTARTED], "1 VM returned within 37s"),
-        ([CONTINUED], "1 VM returned within 12s, without a restart"),
-        ([RESTARTED, CONTINUED], "2 VMs returned within 37s, 1 of them by a restart"),
-        ([down("x"), RESTARTED], "1 VM is still down: x (no HA); 1 VM returned within 37s"),
+        ([RESTARTED], "1 VM recovered within 37s"),
+        ([CONTINUED], "1 VM recovered within 12s without a restart"),
+        ([RESTARTED, CONTINUED], "2 VMs recovered within 37s, 1 of them by restarting"),
+        ([down("x"), RESTARTED], "1 VM is still down: x (no HA); 1 VM recovered within 37s"),
         (
             [down("x", "booting"), *(down(f"w{n}") for n in range(5))],
             "6 VMs are still down: w0, w1, w2 and 2 more (no HA); x (booting)",
@@ -224,5 +224,5 @@ def test_words_count_all_vms(fates, words):
 
 def test_a_forecast_has_the_same_reasons():
     reasons = {"x": reason_for(Cause.HA_OFF, key="clusters.ha"), "y": reason_for(Cause.NO_ROOM)}
-    expected = "2 VMs would stay down: x (HA is off in the cluster); y (no host has room)"
+    expected = "2 VMs would stay down: x (cluster HA is disabled); y (no host has room)"
     assert format_staying_down(reasons) == expected

@@ -88,7 +88,7 @@ def test_a_crash_that_is_left_out_is_the_first_difference(
     [host] = change.fault.targets
     first, *others = found.events
     assert (first.at_s, first.where) == (change.fault.at_s, "only in the original")
-    assert first.text == f"fault host_crash of {host} begins"
+    assert first.text == f"fault host_crash on {host} begins"
     assert any(f"the loss of {host}" in each.text for each in others)
     failovers = next(each for each in found.figures if each.key.figure == "failovers")
     assert failovers.difference is not None

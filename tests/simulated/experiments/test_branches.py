@@ -208,7 +208,7 @@ def test_another_past_is_refused_before_any_branch(tmp_path: Path) -> None:
     manifest = recorded(tmp_path)
     digests = {at_s: "0" * 32 if at_s > 12.0 else each for at_s, each in manifest.digests.items()}
     with (
-        pytest.raises(Refused, match=r"differs from the record at 12\.5 s"),
+        pytest.raises(Refused, match="differs from the recorded run at 12\\.5 s"),
         repeated(replace(manifest, digests=digests), 20.0),
     ):
         raise AssertionError("there is a branch")
@@ -232,7 +232,7 @@ def test_a_run_that_ends_before_the_branch_is_refused(tmp_path: Path) -> None:
     manifest = recorded(tmp_path)
     failing = replace(manifest.request, changes=(LeftOutFault(5.0, CRASH),))
     with (
-        pytest.raises(Refused, match=r"ends at 5 s, before the branch: .*host_crash of cna-02"),
+        pytest.raises(Refused, match="ends at 5 s, before the branch: .*host_crash on cna-02"),
         repeated(replace(manifest, request=failing, digests={}), 20.0),
     ):
         raise AssertionError("there is a branch")

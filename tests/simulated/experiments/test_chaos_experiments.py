@@ -328,7 +328,7 @@ def test_an_abort_heals_everything_at_once() -> None:
     evidence = carry_out(small(PLUG, vrm, aborts=(abort,)), control=NOTHING)
     run = evidence.run
     assert evidence.verdict.judgement is Judgement.ABORTED
-    assert run.aborted == f"It was aborted at {run.looks[-1].at_s:g}s: VRM up ≤ 0 %."
+    assert run.aborted == f"The run was aborted at {run.looks[-1].at_s:g}s: VRM up ≤ 0 %."
     assert run.looks[-1].at_s == pytest.approx(7.0, abs=0.1)
     assert all(fault.ended_s < 9.0 and not fault.unhealed for fault in run.faults)
 
@@ -351,7 +351,7 @@ def test_an_interrupt_ends_it_in_good_order() -> None:
         small(PLUG), control=NOTHING, watcher=looked.append, interrupted=interrupted
     )
     assert evidence.verdict.judgement is Judgement.ABORTED
-    assert evidence.run.aborted.startswith("It was interrupted")
+    assert evidence.run.aborted.startswith("The run was interrupted")
     assert not evidence.run.faults[0].unhealed
     shown = [glance.faults for glance in looked if glance.faults]
     assert shown

@@ -85,18 +85,18 @@ def test_an_experiment_gives_commands_shows_them_and_records_them(tmp_path: Path
     [
         ({"do": "vm stpo web-1"}, "orders[0].do: 'vm stpo' is no order; did you mean vm stop?"),
         ({"do": "vm set web-1 --memory 3s"}, "orders[0].do: --memory: '3s' is not a size"),
-        ({"do": "vm stop web-9"}, "orders[0].do: 'web-9' is not the name of any VM"),
+        ({"do": "vm stop web-9"}, "orders[0].do: no VM named 'web-9'"),
         (
             {"do": "vm stop", "targets": {"count": 9}},
-            "orders[0].targets.count: 9 are wanted, but only 3 match",
+            "orders[0].targets.count: 9 requested, but only 3 match",
         ),
         ({"do": "vm stop web-1", "targets": "web-2"}, "'web-1' is one word too many"),
         ({"do": "drs run", "targets": "web-2"}, "drs run has no targets to select"),
         (
             {"do": "vm migrate web-1", "to": "gold"},
-            "orders[0].to: write this as an option of the command",
+            "orders[0].to: pass this as an option to the command",
         ),
-        ({"do": "drs run", "start": "web-1"}, "do and start are separate requests"),
+        ({"do": "drs run", "start": "web-1"}, "do and start are separate operations"),
         ({"start": "web-1", "targets": "web-2"}, "orders[0].targets: start has its own"),
     ],
 )

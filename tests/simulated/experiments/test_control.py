@@ -89,7 +89,7 @@ def interrupt_the_faults(file):
     evidence, _ = with_a_slow_control(
         file, lambda progress: progress.phase == "faults" and progress.at_s >= 12
     )
-    assert evidence.verdict.why.startswith("It was interrupted at 12")
+    assert evidence.verdict.why.startswith("The run was interrupted at 12")
     assert evidence.run.looks[-1].at_s <= evidence.control.looks[-1].at_s + 0.1 < 15
 
 
@@ -168,7 +168,7 @@ def test_a_lost_control_is_repeated_without_the_faults_that_have_run_meanwhile(f
     alone(lose_the_first_control, file)
 
 
-LOST = "the control has no result: the process that ran it died (signal 9)."
+LOST = "the control run produced no result: the process that ran it died (signal 9)."
 
 
 def lose_the_control(file):
@@ -176,10 +176,10 @@ def lose_the_control(file):
         control._ControlMeasurement, "__call__", lambda *_: signal.raise_signal(signal.SIGKILL)
     ):
         verdict = carry_out(load(file)).verdict
-        with pytest.raises(FusionError, match="control has no result"):
+        with pytest.raises(FusionError, match="control run produced no result"):
             list(run_seeds(load(file), (1, 2), jobs=1))
     assert verdict.judgement is Judgement.ABORTED
-    assert verdict.why == "It could not be carried out: " + LOST
+    assert verdict.why == "The experiment could not be run: " + LOST
 
 
 def test_an_experiment_without_its_control_does_not_pass(file):

@@ -150,7 +150,7 @@ def test_the_verdict_names_the_disk_that_was_not_read(tmp_path):
     [db] = LOCAL["vms"]
     keys = LOCAL | {"vms": [db, db | {"name": "web", "initial_host": "h1"}]}
     verdict = carried_out(tmp_path, keys, [CRASH]).verdict
-    assert verdict.why.endswith("disk of db could not be read; ask about the other VMs with 'of'.")
+    assert verdict.why.endswith("disk of db could not be read; select the other VMs with 'of'.")
 
 
 @pytest.mark.parametrize(
@@ -165,7 +165,7 @@ def test_an_unread_replica_gets_a_word_on_replication(tmp_path, kind, is_said):
     ]
     keys = LOCAL | {"vms": vms, "services": [{"name": "data", "needs": [{kind: "db*"}]}]}
     why = carried_out(tmp_path, keys, [CRASH]).verdict.why
-    assert ("replication between VMs" in why, "ask about" in why) == (is_said, not is_said)
+    assert ("replication between VMs" in why, "select the other" in why) == (is_said, not is_said)
 
 
 def test_many_disks_are_read_at_once_and_again_with_the_same_result(tmp_path, monkeypatch):

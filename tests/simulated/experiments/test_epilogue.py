@@ -89,9 +89,9 @@ def test_a_condition_that_breaks_later_is_inconclusive(tmp_path, datacenter, str
 @pytest.mark.parametrize(
     ("datacenter", "struck", "conditions", "words"),
     [
-        (CLIENT, fault("host_crash", 6), expecting("errors <= 5"), "boot of db"),
+        (CLIENT, fault("host_crash", 6), expecting("errors <= 5"), "booting db"),
         (db_with(ha=False), CRASH, ALL_RUN, "no HA for db"),
-        ({}, CRASH, {"hypotheses": ["vms_running_share >= 100%"]}, "boot of db"),
+        ({}, CRASH, {"hypotheses": ["vms_running_share >= 100%"]}, "booting db"),
     ],
     ids=["expectation", "continuous", "end"],
 )

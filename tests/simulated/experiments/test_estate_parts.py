@@ -151,7 +151,7 @@ def test_reports_name_the_clusters_and_repeat_the_same_part(tmp_path):
 def test_verbose_output_says_why_all_clusters_ran(tmp_path):
     file = write_estate_experiment(tmp_path, expectations=["rto_s <= 5s"])
     result = chaos("run", file, "--verbose", "--report", tmp_path / "report")
-    sentence = "All clusters were simulated, since the condition on rto_s names no service or VM."
+    sentence = "All clusters were simulated because the condition on rto_s names no service or VM."
     assert sentence in " ".join(result.out.split())
     assert json.loads((tmp_path / "report/report.json").read_bytes())["left_out_clusters"] == []
 

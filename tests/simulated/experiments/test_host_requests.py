@@ -48,4 +48,6 @@ def test_a_refused_request_about_a_host_is_reported() -> None:
     order = with_command(ExperimentStep(2.0, "power_on", hosts=Selector(("cna-01",))))
     evidence = carry_out(with_a_spare_host(order), control=NOTHING)
     assert evidence.verdict.judgement is Judgement.INCONCLUSIVE
-    assert evidence.verdict.why.startswith("The order to power on cna-01 was refused: host cna-01")
+    assert evidence.verdict.why.startswith(
+        "The operation 'power on cna-01' was refused: host cna-01"
+    )

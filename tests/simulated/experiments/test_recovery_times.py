@@ -100,7 +100,7 @@ def test_a_pass_counts_the_vms_that_ha_does_not_cover(tmp_path):
     vms = {"vms": [DB, DB | {"name": "batch", "ha": False}]}
     evidence = simulate(tmp_path, vms, [fault("host_crash", 1)], 25, expectations=LIMITS[:1])
     assert evidence.verdict.judgement == "pass"
-    assert evidence.verdict.why.endswith("this figure leaves out 1 VM that is still down.")
+    assert evidence.verdict.why.endswith("this value excludes 1 VM that is still down.")
 
 
 @pytest.mark.parametrize(("cause", "counts"), [("host-dead", False), ("guest-hang", True)])
@@ -178,7 +178,7 @@ def test_such_a_pass_names_clients_without_answers_and_is_none_for_a_lower_limit
     evidence = simulate(tmp_path, CLIENT, faults, 15, expectations=["rto_s < 5s", "rto_s >= 0s"])
     upper, lower = evidence.verdict.findings
     assert (upper.judgement, lower.judgement) == ("pass", "inconclusive")
-    assert f"{evidence.run.clients[0].name} lost answers" in upper.sentence
+    assert f"still failed for {evidence.run.clients[0].name}" in upper.sentence
 
 
 @pytest.mark.parametrize("host", ["h1", "h3"])

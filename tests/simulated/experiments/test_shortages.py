@@ -91,7 +91,7 @@ def test_a_load_on_local_disks_delays_only_its_own_host(tmp_path, hosts_per_acto
     evidence = simulate(tmp_path, datacenter, [], 30, orders=BACKUP, expectations=limits)
     assert judgements(evidence) == ["pass", "fail"]
     assert causes(evidence) == [[], [("host-disks", "h2")]]
-    assert "the local storage of host h2 was overloaded" in answer_of(evidence).text()
+    assert "local storage on host h2 was overloaded" in answer_of(evidence).text()
 
 
 def test_each_host_divides_its_own_disks_also_after_another_has_died(tmp_path):
@@ -217,14 +217,14 @@ def test_a_lack_of_cpu_delays_answers_or_is_said_to_be_untested(tmp_path, has_sc
     limit = ["latency_p95_s <= 50ms"]
     evidence = simulate(tmp_path, BUSY | CLIENT | hosts, [THROTTLE], 10, expectations=limit)
     assert causes(evidence) == [[("host-cpu", "h1")] if has_scheduler else []]
-    assert any("db lacked CPU" in each.text for each in evidence.caveats) != has_scheduler
+    assert any("db ran short of CPU" in each.text for each in evidence.caveats) != has_scheduler
 
 
 def test_a_starved_receiver_of_traffic_is_said_to_be_untested(tmp_path):
     traffic = {"traffic": [{"name": "sql", "from": "far", "to": "db", "every": "500ms"}]}
     quick = [always("traffic_latency_p95_s <= 50ms")]
     evidence = simulate(tmp_path, BUSY | traffic, [THROTTLE], 10, hypotheses=quick)
-    assert any("db lacked CPU" in each.text for each in evidence.caveats)
+    assert any("db ran short of CPU" in each.text for each in evidence.caveats)
 
 
 def test_a_busy_host_is_not_blamed_for_a_slow_link(tmp_path):
@@ -233,7 +233,7 @@ def test_a_busy_host_is_not_blamed_for_a_slow_link(tmp_path):
     evidence = simulate(tmp_path, busy | CLIENT, [slow], 8, expectations=["latency_p95_s <= 90ms"])
     assert [each.worst.name for each in evidence.run.shortages] == ["h1"]
     why = observed_behind(evidence.verdict.findings[0], evidence.run)
-    assert why == "slow answers from db during the slow_link of h1"
+    assert why == "slow responses from db during the slow_link on h1"
 
 
 ONE_DIES = fault("guest_crash", 2, "app-3")

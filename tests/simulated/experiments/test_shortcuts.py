@@ -124,8 +124,8 @@ def test_the_notes_name_the_shortcuts_of_a_control_whose_run_took_none(tmp_path)
     evidence = simulate(tmp_path, SHOP, [SPARE_HOST_DIES], 100)
     exact = replace(evidence.run, left_out=None)
     [note] = notes_on_shortcuts(replace(evidence, run=exact, control=evidence.run))
-    assert note.startswith("Shortcuts of the control: ")
-    assert "of quiet time were skipped" in note
+    assert note.startswith("Shortcuts in the control run: ")
+    assert "of quiet time was skipped" in note
 
 
 def test_a_close_call_that_no_exact_run_can_decide_is_no_pass(tmp_path):
@@ -133,7 +133,7 @@ def test_a_close_call_that_no_exact_run_can_decide_is_no_pass(tmp_path):
     limit = [f"service_lost_s of shop <= {DAY_S + 1}s"]
     evidence = simulate(tmp_path, SHOP, [down], DAY_S + 60, expectations=limit)
     assert evidence.verdict.judgement is Judgement.INCONCLUSIVE
-    assert "too near its limit" in evidence.verdict.why
+    assert "too close to its limit" in evidence.verdict.why
 
 
 def small_datastore(used, size):
@@ -234,6 +234,6 @@ def test_a_day_is_refused_at_once_if_its_period_leaves_too_much(
     lasts_s = 43_200 / crashes**2
     faults = [fault("host_crash", 10 + 43_200 * turn, lasts=lasts_s) for turn in range(crashes)]
     loaded = load(write_experiment(tmp_path, {"vms": vms, "clients": clients}, faults, "24h"))
-    refusal = pytest.raises(Refused, match=f"repeats only every {period}, .* write look: 5s")
+    refusal = pytest.raises(Refused, match=f"repeats only every {period}, .* set look: 5s")
     with refusal if period else nullcontext(), settled_datacenter(loaded) as settled:
         assert settled.has_settled

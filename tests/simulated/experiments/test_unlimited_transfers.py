@@ -17,7 +17,7 @@ def remarks_of(evidence):
 def test_a_narrow_storage_link(tmp_path, bandwidth, is_said):
     narrow = fault("bandwidth", 1, bandwidth=bandwidth, planes=["storage"])
     evidence = simulate(tmp_path, WRITER, [narrow], 5, expectations=["latency_p95_s <= 50ms"])
-    assert ("take no bandwidth" in remarks_of(evidence)) == is_said
+    assert ("don't use link bandwidth" in remarks_of(evidence)) == is_said
 
 
 @pytest.mark.parametrize(("loss", "is_said"), [("1%", True), ("0.5%", False)])
@@ -29,7 +29,7 @@ def test_a_lossy_line(tmp_path, loss, is_said):
     young = {"that": "copy_age_s <= 1m", "when": "continuous"}
     burst = fault("load_burst", 1, "db", percent=10)
     evidence = simulate(tmp_path, WRITER | sites, [burst], 40, hypotheses=[young])
-    assert ("One real TCP connection" in remarks_of(evidence)) == is_said
+    assert ("A real TCP connection" in remarks_of(evidence)) == is_said
 
 
 @pytest.mark.parametrize(("host", "is_said"), [("h2", True), ("h3", False)])
@@ -40,4 +40,4 @@ def test_a_migration_over_a_lossy_link(tmp_path, host, is_said):
         "expectations": ["orders_s <= 1m"],
     }
     evidence = simulate(tmp_path, {}, [lossy], 15, **keys)
-    assert ("speed at which db migrated" in remarks_of(evidence)) == is_said
+    assert ("slow down migrating db" in remarks_of(evidence)) == is_said

@@ -92,7 +92,7 @@ def test_orders_that_fail_after_they_were_accepted_are_told(allowed: bool, tmp_p
     assert "memory" in start.refused
     assert "datastore d is full" in hibernate.refused
     assert evidence.verdict.judgement is (Judgement.PASS if allowed else Judgement.INCONCLUSIVE)
-    beginning = "The order to start late failed for lack of room: VM late"
+    beginning = "The operation 'start late' failed for lack of capacity: VM late"
     assert allowed or evidence.verdict.why.startswith(beginning)
 
 
@@ -137,7 +137,7 @@ def test_a_vm_that_does_not_come_back_has_no_recovery_time(tmp_path: Path) -> No
         )
         judgement, sentence = finding(carry_out(loaded))
         assert judgement is expected
-        assert "did not run again" in sentence
+        assert "didn't come back" in sentence
 
 
 def test_a_request_to_wake_a_vm_that_still_hibernates_is_not_carried_out(tmp_path: Path) -> None:

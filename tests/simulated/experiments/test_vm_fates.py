@@ -32,7 +32,7 @@ def test_an_observation_tells_what_a_late_fault_does_in_the_epilogue(tmp_path):
     evidence = simulate(tmp_path, {}, [fault("partition", 4.5, planes=["storage"])], 5)
     assert evidence.verdict.why == "No VM went down."
     [later] = answer_of(evidence).effects
-    assert "1 VM is still down: db (no answer from storage san-1)" in later.text
+    assert "1 VM is still down: db (storage san-1 not responding)" in later.text
 
 
 CUTS = {

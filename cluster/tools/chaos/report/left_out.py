@@ -19,7 +19,7 @@ def notes_on_shortcuts(evidence: Evidence) -> Iterator[str]:
         if each.why_repeated:
             yield f"The {name} was repeated without shortcuts because {each.why_repeated}."
     if run.left_out is not None and (taken := _shortcuts_of(run)):
-        yield f"Shortcuts: {taken}. Use --exact to disable them."
+        yield f"Shortcuts: {taken}. Use --exact to disable shortcuts."
         if run.left_out.not_skipped:
             yield f"Time simulated in full: {format_obstacles(run.left_out.not_skipped[:NAMED])}."
     if taken := _shortcuts_of(control):

@@ -63,7 +63,7 @@ def _of_fault(fault: ObservedFault, why: str) -> Iterator[Remark]:
     if fault.why_empty:
         yield Remark("empty target", f"{format_names(fault.targets, NAMED)}: {fault.why_empty}")
     if fault.spared_links:
-        yield Remark("spared", fault.spared_links)
+        yield Remark("unaffected", fault.spared_links)
     if fault.further_hosts:
         hosts = format_names(fault.further_hosts, NAMED)
         yield Remark("also affected", f"{hosts}, {SHARED_PROCESS}")

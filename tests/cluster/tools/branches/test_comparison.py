@@ -42,11 +42,11 @@ def lines(*branches: BranchResult, width: int = 80, monkeypatch: pytest.MonkeyPa
 def test_one_branch_beside_its_original(monkeypatch: pytest.MonkeyPatch) -> None:
     assert lines(CALM, monkeypatch=monkeypatch) == [
         "calm, from 10s",
-        "  20s, only in the original: fault host_crash of cna-01 begins",
+        "  20s, only in the original: fault host_crash on cna-01 begins",
         "  32s, only in the original: VM web-01 on cna-02 is running",
-        "  3 VMs in another state at the end: web-02 (running on cna-02 → stopped), old",
+        "  3 VMs in a different state at the end: web-02 (running on cna-02 → stopped), old",
         "    (stopped → does not exist), new (does not exist → running on cna-02)",
-        "  1 VM on another host at the end: web-01 (cna-02 → cna-01)",
+        "  1 VM on a different host at the end: web-01 (cna-02 → cna-01)",
         "",
         "FIGURE                      ORIGINAL       BRANCH   DIFFERENCE",
         "Service downtime of shop         12s           0s         −12s",
@@ -71,8 +71,8 @@ def test_equal_events_of_many_hosts_share_a_line() -> None:
     comparison = compared(branch("original"), branch("rack", *crashes, fault(40.0, "vrm"), *healed))
     assert highlights(comparison.events, 4) == (
         [
-            "20s, only in the branch: fault host_crash of cna-01 begins (58 more like it)",
-            "40s, only in the branch: fault host_crash of vrm begins",
+            "20s, only in the branch: fault host_crash on cna-01 begins (58 more like it)",
+            "40s, only in the branch: fault host_crash on vrm begins",
         ],
         59,
     )
@@ -133,7 +133,7 @@ def test_problems_of_a_branch_are_named(monkeypatch: pytest.MonkeyPatch) -> None
     text = "\n".join(lines(branch("bad", found=violated), width=200, monkeypatch=monkeypatch))
     assert "migrate db-01 " in text
     assert "no host has room" in text
-    assert "ended at 30s: invariant 'exclusive' is violated, web-01 runs twice" in text
+    assert "ended at 30s: invariant 'exclusive' was violated: web-01 runs twice" in text
 
 
 @pytest.mark.parametrize(
@@ -163,7 +163,7 @@ def test_small_differences_do_not_count(
         ({"interrupted": True}, "interrupted at 25s"),
         (
             {"violations": (RunFinding("exclusive", 25.0, (), "web-01 runs twice"),)},
-            "ended at 25s: invariant 'exclusive' is violated, web-01 runs twice",
+            "ended at 25s: invariant 'exclusive' was violated: web-01 runs twice",
         ),
     ],
 )
@@ -176,7 +176,7 @@ def test_a_branch_that_ended_early_is_compared_until_then(
     assert lines(found, monkeypatch=monkeypatch) == [
         "short, from 10s",
         f"  {problem}",
-        "  no event differs until the end of the shorter run",
+        "  no events differ before the shorter run ends",
     ]
     both = lines(found, CALM, monkeypatch=monkeypatch)
     assert "Service downtime of shop         12s  –         −12s" in both
@@ -200,7 +200,7 @@ def test_an_original_that_failed_is_named(monkeypatch: pytest.MonkeyPatch) -> No
 def test_the_document_has_everything() -> None:
     document = json.loads(json.dumps(to_json(compared(ORIGINAL, CALM))))
     assert document["events"][0] == {
-        "text": "fault host_crash of cna-01 begins",
+        "text": "fault host_crash on cna-01 begins",
         "about": "cna-01",
         "original_s": 20.0,
         "branch_s": None,

@@ -25,7 +25,7 @@ def moved(time_s: float, destination: str, took: str = "0.5") -> JournalEntry:
         (
             [fault(20.0, "cna-01")],
             [],
-            [("only in the original", "fault host_crash of cna-01 begins", 20.0)],
+            [("only in the original", "fault host_crash on cna-01 begins", 20.0)],
         ),
         (
             [],
@@ -41,8 +41,8 @@ def moved(time_s: float, destination: str, took: str = "0.5") -> JournalEntry:
             [fault(20.0, "cna-01")],
             [fault(40.0, "cna-01")],
             [
-                ("only in the original", "fault host_crash of cna-01 begins", 20.0),
-                ("only in the branch", "fault host_crash of cna-01 begins", 40.0),
+                ("only in the original", "fault host_crash on cna-01 begins", 20.0),
+                ("only in the branch", "fault host_crash on cna-01 begins", 40.0),
             ],
         ),
         ([moved(20.0, "cna-02", "0.5")], [moved(20.0, "cna-02", "0.6")], []),

@@ -189,45 +189,54 @@ def test_faults_to_come_are_left_out() -> None:
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("", "a branch needs a change; write for example 'migrate db-01'"),
+        ("", "a branch needs a change; for example, 'migrate db-01'"),
         (" ; ", "a branch needs a change"),
-        ("migrate 'db-01", "a quotation mark is not closed"),
+        ("migrate 'db-01", "missing closing quotation mark"),
         ("migrte db-01", "'migrte' is neither a request nor a fault; did you mean migrate?"),
         ("crash cna-01", "did you mean host_crash?"),
-        ("migrate", "migrate needs a VM; write for example migrate web-01"),
-        ("enter_maintenance", "needs a host; write for example enter_maintenance cna-01"),
-        ("migrate db-1", "'db-1' is not the name of any VM; did you mean db-01?"),
+        ("migrate", "migrate needs a VM; for example, migrate web-01"),
+        ("enter_maintenance", "needs a host; for example, enter_maintenance cna-01"),
+        ("migrate db-1", "no VM named 'db-1'; did you mean db-01?"),
         (
             "migrate db-01 cna-99",
-            "'cna-99' is not the name of any VM or host; did you mean cna-08?",
+            "no VM or host named 'cna-99'; did you mean cna-08?",
         ),
-        ("migrate db-01 to cna-*", "'cna-*' matches 8 hosts; write one of them"),
+        ("migrate db-01 to cna-*", "'cna-*' matches 8 hosts; specify one of them"),
         ("migrate db-01 to", "needs one host"),
         ("pause db-01 force", "pause cannot be forced; only stop and reboot can"),
-        ("host_crash db-01 for 5s", "'db-01' is not the name of any host; there are cna-01"),
+        ("host_crash db-01 for 5s", "no host named 'db-01'; available: cna-01"),
         ("host_crash cna-01 for soon", "'soon' is not a duration"),
-        ("host_crash cna-01 for 0s", "it lasts 0s; write for example 60s"),
-        ("guest_crash db-01 for 5s", "guest_crash has no duration; leave 'for 5s' out"),
+        (
+            "host_crash cna-01 for 0s",
+            "the duration must be greater than 0, not 0s; for example, 60s",
+        ),
+        ("guest_crash db-01 for 5s", "guest_crash has no duration; remove 'for 5s'"),
         ("slow_host cna-01 for 5s", "write percent, for example percent"),
         ("slow_host cna-01 percent 50 ram=5", "slow_host has no ram; it takes percent"),
-        ("slow_link cna-01 direction up latency 1s", "direction: write both, out, in"),
+        ("slow_link cna-01 direction up latency 1s", "direction: must be one of both, out, in"),
         ("node_loss cna-01 for 5s", "in the simulated world a node is the process"),
         ("uplink_down eth0 for 5s", "there is none without 'networks' in the datacenter file"),
-        ("set production", "write for example set default drs.automation=off"),
-        ("set production drs", "'drs' is not a setting; write for example drs.automation=off"),
-        ("set nothing drs=off", "'nothing' is not a cluster; there is production"),
+        (
+            "set production",
+            "needs a cluster and a setting; for example, set default drs.automation=off",
+        ),
+        ("set production drs", "'drs' is not a setting; for example, use drs.automation=off"),
+        ("set nothing drs=off", "'nothing' is not a cluster; available: production"),
         ("set production ha=off", "'ha' cannot be changed in a running datacenter; possible: drs"),
         ("set production drs.automation=maybe", "write off, manual or automatic"),
         ("set production drs.automatio=off", "unknown key; did you mean automation?"),
-        ("policy production best", "'best' is not a policy; write path.py:Name, balance or pack"),
+        ("policy production best", "'best' is not a policy; use path.py:Name, balance or pack"),
         ("policy production nix.py:Best", "no file nix.py"),
-        ("policy production", "write for example policy default best_fit.py:BestFit"),
+        (
+            "policy production",
+            "needs a cluster and a policy; for example, policy default best_fit.py:BestFit",
+        ),
         (
             "without host_crash cna-01",
-            "no host_crash of cna-01 in this run; it has",
+            "no host_crash on cna-01 in this run; it has",
         ),
         ("without vrm_crash", "there is no vrm_crash in this run; it has host_crash cna-03"),
-        ("without", "name a kind of fault, for example host_crash"),
+        ("without", "specify a fault kind, for example host_crash"),
     ],
 )
 def test_mistakes_are_named_with_the_nearest_right_answer(text: str, sentence: str) -> None:
@@ -254,11 +263,11 @@ def test_a_fault_that_has_begun_cannot_be_left_out() -> None:
 def test_vms_that_may_be_created_are_accepted_until_the_instant_is_reached() -> None:
     scene = replace(SCENE, expected=True)
     assert only("stop made-12", scene).target == "made-12"
-    with pytest.raises(FusionError, match="'made-12' is not the name of any VM"):
+    with pytest.raises(FusionError, match="no VM named 'made-12'"):
         changes_of("stop made-12", SCENE)
     assert PartyRole.VM in scene.parties.names
 
 
 def test_vms_that_do_not_exist_yet_are_named_with_the_remedy() -> None:
-    with pytest.raises(FusionError, match="there is no VM yet at 55s; choose a later --until"):
+    with pytest.raises(FusionError, match="there are no VMs yet at 55s; choose a later --until"):
         changes_of("migrate db-01", replace(SCENE, vms=()))

@@ -167,7 +167,7 @@ def test_notices_are_in_every_view_once(make):
     wide = replace(fault, name="last", spared_links="a still reaches b", further_hosts=("far",))
     faults = (*(replace(fault, name=f"f{n}") for n in range(40)), wide, replace(wide, name="again"))
     for view in views(replace(evidence, run=replace(evidence.run, faults=faults))):
-        texts = ("a still reaches b", "also struck: far", "38 more faults")
+        texts = ("a still reaches b", "also affected: far", "38 more faults")
         assert [view.count(text) for text in texts] == [1, 1, 1]
 
 
@@ -194,8 +194,8 @@ def test_a_notice_of_some_seeds_appears_once():
     ("kind", "memory", "notices"),
     [
         ("host_crash", "8GiB", []),
-        ("host_crash", "40GiB", ["overfilled: memory of h"]),
-        ("host_hang", "8GiB", ["also struck: h2"]),
+        ("host_crash", "40GiB", ["overfilled: memory on h"]),
+        ("host_hang", "8GiB", ["also affected: h2"]),
     ],
 )
 def test_a_run_names_overfilled_and_further_hosts(kind, memory, notices, tmp_path):
@@ -215,5 +215,5 @@ def test_a_run_names_overfilled_and_further_hosts(kind, memory, notices, tmp_pat
     for view in views(carry_out(load(str(tmp_path / "crash.yaml")), control=NO_CONTROL)):
         assert "fencing of h" in view
         assert [
-            it for it in ("overfilled: memory of h", "also struck: h2") if it in view
+            it for it in ("overfilled: memory on h", "also affected: h2") if it in view
         ] == notices

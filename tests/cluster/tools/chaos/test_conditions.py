@@ -51,14 +51,17 @@ def test_every_sign_with_and_without_units(
 @pytest.mark.parametrize(
     ("written", "sentence"),
     [
-        ("rto_s <> 3", "'rto_s <> 3' is not a condition; write a figure, one of >= > <= < =, and"),
+        (
+            "rto_s <> 3",
+            "'rto_s <> 3' is not a condition; expected a measurement, one of >= > <= < =, and",
+        ),
         ("availability >= 99,5%", "'99,5%' has a comma; write 99.5%"),
         (
             "availability >= 120",
-            "'120' is not a valid limit for availability; write for example 95%",
+            "'120' is not a valid limit for availability; for example, 95%",
         ),
-        ("failovers <= 3 s", "'3 s' is not a valid limit for failovers; write for example 3"),
-        ("rto <= 3s", "rto is not a known figure; write service_longest_outage_s for a service"),
+        ("failovers <= 3 s", "'3 s' is not a valid limit for failovers; for example, 3"),
+        ("rto <= 3s", "rto is not a known measurement; use service_longest_outage_s for a service"),
     ],
 )
 def test_what_cannot_be_a_condition(written: str, sentence: str) -> None:

@@ -8,7 +8,7 @@ from cluster.api.orders.table import COMMANDS
 from fusion.chaos.experiment.spec import PLACING_VOLUMES
 from tests.released.interfaces import fusion
 
-NO_VM, NO_VOLUME = "no VM was seen there", "the datacenter file puts no volume there"
+NO_VM, NO_VOLUME = "no VMs were seen there", "the datacenter file doesn't put any volumes there"
 
 ARRAYS = [
     {"name": f"san-{number}", "datastores": [{"name": f"ds-{number}", "capacity": "1TiB"}]}

@@ -204,50 +204,59 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
     [
         (
             {"faults": [a_fault(kind="host_crush")]},
-            "faults[0].kind: 'host_crush' is not a kind of fault; did",
+            "faults[0].kind: 'host_crush' is not a fault kind; did",
         ),
         (
             {"faults": [a_fault(targets="cna-99")]},
-            "faults[0].targets: 'cna-99' is not the name of any",
+            "faults[0].targets: no host named 'cna-99'",
         ),
         (
             {"faults": [a_fault(targets={"rack": "r9"})]},
             "faults[0].targets: 'r9' is not a rack; there are r1",
         ),
-        ({"faults": [a_fault(targets={})]}, "faults[0].targets: empty; write for example"),
+        ({"faults": [a_fault(targets={})]}, "faults[0].targets: empty; for example,"),
         (
             {"faults": [{"kind": "guest_hang", "at": "2s"}]},
-            "faults[0].targets: missing; write for example targets: {role: vm, count: 1}",
+            "faults[0].targets: missing; for example, targets: {role: vm, count: 1}",
         ),
         (
             {"faults": [a_fault(targets="web-01")]},
-            "faults[0].targets: 'web-01' is not the name of any",
+            "faults[0].targets: no host named 'web-01'",
         ),
         ({"faults": [a_fault(peers=False)]}, "faults[0].peers: false is not a mapping; write key:"),
         (
             {"faults": [a_fault(targets={"role": "vm"})]},
-            "faults[0].targets.role: this kind cannot target the role vm; write host",
+            "faults[0].targets.role: this kind cannot target the role vm; use host",
         ),
         (
             {"faults": [a_fault(targets={"role": "host", "count": 9})]},
-            "faults[0].targets.count: 9 are wanted, but only 8 match; write at most 8",
+            "faults[0].targets.count: 9 requested, but only 8 match; must be at most 8",
         ),
-        ({"faults": [a_fault(lasts="55s")]}, "faults[0].lasts: it would be healed at 1m, when"),
-        ({"faults": [a_fault(lasts="0s")]}, "faults[0].lasts: must be above 0"),
-        ({"faults": [a_fault(latency="1s")]}, "faults[0].latency: unknown key; possible for host"),
-        ({"faults": [a_fault(peers="vrm")]}, "faults[0].peers: host_crash is not a fault of links"),
-        ({"faults": [a_fault(kind="slow_link")]}, "faults[0]: slow_link impairs nothing; write"),
+        (
+            {"faults": [a_fault(lasts="55s")]},
+            "faults[0].lasts: the fault would be healed at 1m, when",
+        ),
+        ({"faults": [a_fault(lasts="0s")]}, "faults[0].lasts: must be greater than 0"),
+        (
+            {"faults": [a_fault(latency="1s")]},
+            "faults[0].latency: unknown key; valid keys for host",
+        ),
+        ({"faults": [a_fault(peers="vrm")]}, "faults[0].peers: host_crash is not a link fault"),
+        (
+            {"faults": [a_fault(kind="slow_link")]},
+            "faults[0]: slow_link has no effect; for example",
+        ),
         (
             {"faults": [a_fault(kind="slow_link", latency="fast")]},
             "faults[0].latency: 'fast' is not a duration",
         ),
         (
             {"faults": [a_fault(kind="load_burst", targets="web-01")]},
-            "faults[0].percent: missing; load_burst needs it: write for example percent: 50",
+            "faults[0].percent: missing, but required for load_burst; for example, percent: 50",
         ),
         (
             {"faults": [a_fault(at="61s")]},
-            "faults[0].at: after the end of the experiment; write an earlier time",
+            "faults[0].at: is after the end of the experiment; use an earlier time",
         ),
         (
             {"faults": [a_fault(targets={"role": "host", "share": "0%"})]},
@@ -255,7 +264,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(targets={"host_of": "cna-01"})]},
-            "faults[0].targets: 'cna-01' is not the name of any VM; there are web-01, web-02",
+            "faults[0].targets: no VM named 'cna-01'; available: web-01, web-02",
         ),
         (
             {"faults": [a_fault(kind="partition", peers="cna-01")]},
@@ -273,7 +282,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="host_hang", targets={"role": "host", "share": "50%"}),
                 ]
             },
-            "faults[1]: contradicts host_crash-1, as both affect some of 8 at once; move one",
+            "faults[1]: conflicts with host_crash-1: both affect some of the same 8 targets at "
+            "the same time; move one",
         ),
         *(
             (
@@ -282,18 +292,19 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     "faults": [a_fault(at="6s", **fault)],
                     "hypotheses": [{"that": "hosts_normal >= 1", "when": "on-chaos"}],
                 },
-                "hypotheses[0].when: no measurement falls within a fault; write continuous, or",
+                "hypotheses[0].when: no sample is taken while a fault is active; use continuous, "
+                "or",
             )
             for fault in ({"lasts": "3s"}, {"kind": "reboot", "lasts": "0s"})
         ),
         ({"scenario": None, "datacenter": "x.yaml"}, "datacenter: "),
         (
             {"faults": [a_fault(kind="guest_crash", targets="web-01")]},
-            "faults[0].lasts: guest_crash has no duration; leave the key out",
+            "faults[0].lasts: guest_crash has no duration; remove this key",
         ),
         (
             {"faults": [a_fault(), a_fault(kind="host_hang", at="20s")]},
-            "faults[1]: contradicts host_crash-1, as both affect cna-01 at once; move one",
+            "faults[1]: conflicts with host_crash-1: both affect cna-01 at the same time; move one",
         ),
         (
             {
@@ -302,7 +313,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="slow_link", targets="vrm", peers=["cna-0*"], latency="1s"),
                 ]
             },
-            "faults[1]: contradicts partition-1, as both affect cna-01 and vrm at once",
+            "faults[1]: conflicts with partition-1: both affect cna-01 and vrm at the same time",
         ),
         (
             {"faults": [a_fault(kind="bandwidth")]},
@@ -310,25 +321,26 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="bandwidth", bandwidth=0)]},
-            "faults[0].bandwidth: bandwidth lets nothing through; write more, or partition",
+            "faults[0].bandwidth: bandwidth lets nothing through; raise the limit, or use "
+            "partition",
         ),
         (
             {"faults": [a_fault(kind="bandwidth", bandwidth="1Gbit/s", planes="migration")]},
-            "faults[0].planes: bandwidth does not slow migrations down, since the transfer of "
-            "their pages",
+            "faults[0].planes: bandwidth doesn't slow down migrations, because their page transfer",
         ),
         (
             {"faults": [a_fault(kind="partition", planes=[])]},
-            "faults[0].planes: partition affects no plane; name some, or leave it out for all",
+            "faults[0].planes: partition doesn't affect any plane; list some, or omit it to "
+            "affect all",
         ),
         (
             {"faults": [a_fault(kind="load_burst", targets="web-01", percent=-5)]},
-            "faults[0].percent: load_burst adds no load; write for example percent: 50",
+            "faults[0].percent: load_burst doesn't add any load; for example, use percent: 50",
         ),
         (
             {"faults": [a_fault(kind="flapping", down="2s", up="0s")]},
-            "faults[0]: flapping needs a time down and a time up; write for example down: 2s up: "
-            "5s",
+            "faults[0]: flapping needs both a down time and an up time; for example, use down: 2s "
+            "up: 5s",
         ),
         (
             {
@@ -337,7 +349,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="bandwidth", peers="vrm", bandwidth="1Mbit/s"),
                 ]
             },
-            "faults[1]: contradicts flapping-1, as both affect cna-01 and vrm at once",
+            "faults[1]: conflicts with flapping-1: both affect cna-01 and vrm at the same time",
         ),
         (
             {
@@ -346,7 +358,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="array_hang", targets={"role": "array"}),
                 ]
             },
-            "faults[1]: contradicts array_crash-1, as both affect",
+            "faults[1]: conflicts with array_crash-1: both affect",
         ),
         (
             {
@@ -355,7 +367,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="full_datastore", at="12s", targets={"role": "datastore"}),
                 ]
             },
-            "faults[1]: contradicts array_hang-1, as both affect ds-",
+            "faults[1]: conflicts with array_hang-1: both affect ds-",
         ),
         (
             {"faults": [a_fault(kind="full_datastore", targets={"role": "array"})]},
@@ -367,19 +379,19 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
                     a_fault(kind="full_datastore", targets={"role": "datastore"}, percent=120)
                 ]
             },
-            "faults[0].percent: full_datastore cannot take 120 % of a datastore; write more than",
+            "faults[0].percent: full_datastore cannot take 120 % of a datastore; must be more than",
         ),
         (
             {"faults": [a_fault(kind="guest_memory_hog", targets="web-01", rate="fast")]},
-            "faults[0].rate: 'fast' is not a number of bytes per second; write for example 30MiB/s",
+            "faults[0].rate: 'fast' is not a number of bytes per second; for example, 30MiB/s",
         ),
         (
             {"faults": [a_fault(kind="reboot")]},
-            "faults[0].lasts: reboot has no duration; leave the key out",
+            "faults[0].lasts: reboot has no duration; remove this key",
         ),
         (
             {"faults": [a_fault(kind="slow_host", percent=120)]},
-            "faults[0].percent: slow_host cannot take 120 % of a host's CPU capacity; write more",
+            "faults[0].percent: slow_host cannot take 120 % of a host's CPU capacity; must be more",
         ),
         (
             {"faults": [a_fault(kind="clock_offset", offset="soon")]},
@@ -387,37 +399,38 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="clock_offset", offset="0s")]},
-            "faults[0].offset: clock_offset changes no clock; write for example offset: 30s",
+            "faults[0].offset: clock_offset doesn't change the clock; for example, use offset: 30s",
         ),
         *(
             (
                 {"faults": [a_fault(kind=kind), a_fault(kind="slow_host", percent=5, at="20s")]},
-                f"faults[1]: contradicts {kind}-1, as both affect cna-01 at once; move one",
+                f"faults[1]: conflicts with {kind}-1: both affect cna-01 at the same time; move "
+                "one",
             )
             for kind in ("power_off", "node_loss", "host_crash")
         ),
-        ({"faults": []}, "faults: missing; write faults, orders, or random_faults: true"),
+        ({"faults": []}, "faults: missing; add faults, orders, or random_faults: true"),
         (
             {"hypotheses": [{"that": "vms_runing >= 1"}]},
-            "hypotheses[0].that: vms_runing is not a known figure; did you mean vms_running?",
+            "hypotheses[0].that: vms_runing is not a known measurement; did you mean vms_running?",
         ),
         (
             {"hypotheses": [{"that": "rto_s <= 20s"}]},
-            "hypotheses[0].that: rto_s has a value at the end only; write it as an expectation",
+            "hypotheses[0].that: rto_s only has a value at the end; use it in an expectation",
         ),
         (
             {"hypotheses": ["hosts_normal >= 9"]},
-            "hypotheses[0].that: hosts_normal never reaches 9: there are 8 hosts; write at most 8",
+            "hypotheses[0].that: hosts_normal never reaches 9: there are 8 hosts; use at most 8",
         ),
         (
             {"hypotheses": ["hosts_normal > 8"]},
-            "hypotheses[0].that: hosts_normal is never above 8: there are 8 hosts; write = 8",
+            "hypotheses[0].that: hosts_normal is never above 8: there are 8 hosts; use = 8",
         ),
         ({"live_expectations": ["rto_s < 0"]}, "live_expectations[0]: rto_s is never below 0"),
-        ({"expectations": ["rto_s < 0"]}, "expectations[0]: rto_s is never below 0; write = 0"),
+        ({"expectations": ["rto_s < 0"]}, "expectations[0]: rto_s is never below 0; use = 0"),
         (
             {"expectations": ["availability > 100%"]},
-            "expectations[0]: availability is never above 100 %; write = 100%",
+            "expectations[0]: availability is never above 100 %; use = 100%",
         ),
         (
             {"hypotheses": ["vms_running of web-* == 99"]},
@@ -425,29 +438,30 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"hypotheses": [{"that": "hosts_normal of web-* >= 1"}]},
-            "hypotheses[0].that: hosts_normal has no value per VM; leave 'of web-*' out",
+            "hypotheses[0].that: hosts_normal isn't measured per VM; remove 'of web-*'",
         ),
         (
             {"hypotheses": [{"that": "vms_running of mail-* >= 1"}]},
-            "hypotheses[0].that: vms_running of mail-*: no VM of the datacenter has that name",
+            "hypotheses[0].that: vms_running of mail-*: no VM in the datacenter has that name",
         ),
         (
             {"hypotheses": [{"that": "hosts_normal >= 1", "when": "sometimes"}]},
-            "hypotheses[0].when: 'sometimes' is not a time to check a hypothesis; possible: "
+            "hypotheses[0].when: 'sometimes' is not a valid time to check a hypothesis; possible: "
             "start, end, edge,",
         ),
         (
             {"expectations": ["vms_running >= 1"]},
-            "expectations[0]: vms_running is measured repeatedly during the run; write it as a "
+            "expectations[0]: vms_running is measured repeatedly during the run; use it in a "
             "hypothesis",
         ),
         (
             {"expectations": ["availability of batch-* >= 1"]},
-            "expectations[0]: availability is measured by clients, and no VM of batch-* has any",
+            "expectations[0]: availability is measured by clients, but no VM matching batch-* has "
+            "any",
         ),
         (
             {"faults": [], "expectations": ["alarm_s <= 5s"]},
-            "expectations[0]: alarm_s needs a fault, and there is none; leave it out",
+            "expectations[0]: alarm_s needs a fault, but there is none; remove it",
         ),
         (
             {"expectations": ["alarm_s of host.ded <= 5s"]},
@@ -460,14 +474,14 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["migrations_moved >= 1"]},
-            "expectations[0]: migrations_moved needs migrations, and there are none; add",
+            "expectations[0]: migrations_moved needs migrations, but there are none; add",
         ),
         (
             {
                 "expectations": ["rto_s >= 20s"],
                 "faults": [a_fault(kind="load_burst", targets="web-01", percent=50)],
             },
-            "expectations[0]: rto_s needs failovers, and no fault affects a host or its links",
+            "expectations[0]: rto_s needs failovers, but no fault affects a host or its links",
         ),
         (
             {"expectations": ["rto_s <= soon"]},
@@ -479,49 +493,55 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"hypotheses": [{"that": "vms_running_share >= 950"}]},
-            "hypotheses[0].that: '950' is not a valid limit for vms_running_share; write for "
-            "example 95%",
+            "hypotheses[0].that: '950' is not a valid limit for vms_running_share; for example, "
+            "95%",
         ),
         *(
             (
                 {"hypotheses": [{"that": f"hosts_normal >= {bound}"}]},
-                f"hypotheses[0].that: '{bound}' is not a valid limit for hosts_normal; write for "
-                "example 3",
+                f"hypotheses[0].that: '{bound}' is not a valid limit for hosts_normal; for "
+                "example, 3",
             )
             for bound in ("95%", "nan", "inf", "-1")
         ),
-        ({"expectations": ["fast"]}, "expectations[0]: 'fast' is not a condition; write a figure"),
-        ({"look": "90s"}, "look: longer than the duration; write less"),
-        ({"look": "1ms"}, "look: too many measurements for this duration; write at least"),
+        (
+            {"expectations": ["fast"]},
+            "expectations[0]: 'fast' is not a condition; expected a measurement",
+        ),
+        ({"look": "90s"}, "look: is longer than the duration; use a shorter"),
+        ({"look": "1ms"}, "look: too many samples for this duration; must be at least"),
         ({"scenario": "dmo"}, "scenario: 'dmo' is not a packaged scenario; did you mean demo?"),
         (
             {"datacenter": "x.yaml"},
-            "scenario: cannot be combined with datacenter; write a packaged",
+            "scenario: cannot be combined with datacenter; specify either a packaged",
         ),
         (
             {"orders": [{"at": "60s", "migrate": "web-01"}]},
-            "orders[0].at: after the end of the experiment; write",
+            "orders[0].at: is after the end of the experiment; use",
         ),
         (
             {"orders": [{"at": "1s"}]},
-            "orders[0]: nothing is requested; write one of migrate, start, hibernate, wake, "
+            "orders[0]: no operation is specified; use one of migrate, start, hibernate, wake, "
             "move_volume, power_on, power_off, enter_maintenance, exit_maintenance, fail_over, "
             "fail_back, expand or evacuate, or do with any command",
         ),
-        ({"orders": [{"move_volume": "web-01"}]}, "orders[0]: write one datastore, for example"),
-        ({"orders": [{"move_volume": "web-01", "to": "x"}]}, "orders[0].to: there is no datastore"),
+        ({"orders": [{"move_volume": "web-01"}]}, "orders[0]: specify one datastore, for example"),
+        (
+            {"orders": [{"move_volume": "web-01", "to": "x"}]},
+            "orders[0].to: datastore 'x' not found",
+        ),
         ({"orders": [{"start": "web-01", "to": "x"}]}, "orders[0]: only move_volume and evacuate"),
         (
             {"orders": [{"migrate": "web-01", "power_off": "cna-01"}]},
-            "orders[0]: migrate and power_off are separate requests; write one of",
+            "orders[0]: migrate and power_off are separate operations; use one of",
         ),
         (
             {"orders": [{"fail_over": "shop"}]},
-            "orders[0].fail_over: 'shop' is not the name of any site group; there is none without",
+            "orders[0].fail_over: no site group named 'shop'; there are none without",
         ),
         (
             {"orders": [{"power_off": "web-01"}]},
-            "orders[0].power_off: 'web-01' is not the name of any host",
+            "orders[0].power_off: no host named 'web-01'",
         ),
         ({"durations": "3s"}, "durations: unknown key; did you mean duration?"),
     ],
@@ -581,7 +601,7 @@ def test_entries_with_mistakes_hide_no_others(tmp_path: Path) -> None:
         *("expectations[0]", "faults[0].kind", "faults[1].targets", "faults[2].at"),
         *("orders[0]", "orders[1].migrate"),
     ]
-    assert "expectations[0]: downtime is not a known figure; did you mean downtime_s?" in str(
+    assert "expectations[0]: downtime is not a known measurement; did you mean downtime_s?" in str(
         refused.value
     )
 
@@ -609,8 +629,8 @@ def test_only_what_has_no_default_is_missed(tmp_path: Path) -> None:
     with pytest.raises(ExperimentFileError) as refused:
         load(written(tmp_path, {"faults": [a_fault(kind="flapping")]}))
     assert refused.value.mistakes == (
-        "faults[0].down: missing; flapping needs it: write for example down: 2s",
-        "faults[0].up: missing; flapping needs it: write for example up: 5s",
+        "faults[0].down: missing, but required for flapping; for example, down: 2s",
+        "faults[0].up: missing, but required for flapping; for example, up: 5s",
     )
 
 
@@ -642,7 +662,7 @@ def test_what_is_not_there_is_said() -> None:
         load("one-host-of-eigth-dies")
     with pytest.raises(ExperimentFileError, match="cannot be read"):
         load("nowhere/x.yaml")
-    with pytest.raises(ExperimentFileError, match="demo is a datacenter; name an experiment"):
+    with pytest.raises(ExperimentFileError, match="demo is a datacenter; choose an experiment"):
         load("demo")
 
 

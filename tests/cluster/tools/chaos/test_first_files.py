@@ -62,13 +62,13 @@ def fault(**keys):
         (fault(kind="vm_crash"), "did you mean guest_crash"),
         (fault(kind="pod_kill", targets={"label": "db"}), "did you mean guest_crash"),
         (fault(kind="partition", targets="db-*"), "{host_of: db-1}"),
-        (fault(targets={"host_of": "db-*"}), "no wildcard; write for example db-1"),
+        (fault(targets={"host_of": "db-*"}), "not a wildcard; for example, db-1"),
         ({"hypothesis": "It stays up"}, "write a sentence as question"),
         (
             {"faults": [{"kind": "host_crash", "at": at, "targets": "esx-1"} for at in (50, 5)]},
-            "host_crash-2 stays to the end unless it has lasts",
+            "host_crash-2 stays active until the end unless you set lasts",
         ),
-        (fault(kind="osd_down"), "disk_loss destroys all disks of a host"),
+        (fault(kind="osd_down"), "disk_loss destroys all of a host's disks"),
         (fault(kind="process_kill"), "did you mean guest_crash"),
         (fault(kind="storage_path_down"), "partition with planes: storage"),
         ({"expectations": ["all VMs running"]}, "rto_s <= 30s in expectations"),
@@ -83,31 +83,31 @@ def fault(**keys):
         (fault(kind="partition", targets="esx-1", datastore="gold"), "peers: san-1"),
         (fault(targets="esx-1", grace_period=0), "if none fits, leave it out"),
         ({"expectations": ["quorum == true"]}, "hosts_normal >= 2"),
-        (fault(kind="lossy_link", targets="esx-1", percent=5), "possible for lossy_link: "),
-        (fault(kind="slow_storage"), "write slow_link with its array as the target"),
+        (fault(kind="lossy_link", targets="esx-1", percent=5), "valid keys for lossy_link: "),
+        (fault(kind="slow_storage"), "use slow_link with the array as the target"),
         (
             fault(kind="reboot", targets="esx-1", downtime="9s"),
-            "another time, write host_crash",
+            "a different duration, use host_crash",
         ),
         (fault(kind="reboot", targets="esx-1", why="x"), "for reboot: name, kind, at, targets;"),
         (fault(kind="nas_reboot"), "is healed) or array_hang (a storage array hangs, and "),
         *(
-            (fault(kind=kind, targets="esx-1"), "write partition with planes: storage")
+            (fault(kind=kind, targets="esx-1"), "use partition with planes: storage")
             for kind in ("storage_disconnect", "storage_cut", "san_outage", "disk_loss")
         ),
         (fault(kind="site_trouble"), "site_loss (a power cut) or "),
         (fault(kind="slow_link", targets="esx-1", delay="1s"), "did you mean latency?"),
-        ({"expectations": ["errors of db-1 != 0"]}, "explains all figures"),
+        ({"expectations": ["errors of db-1 != 0"]}, "for all measurements"),
         (
             {"orders": [{"enter_maintenance": "esx-1", "lasts": "1m"}]},
             "undo it by another one, such as {at: 8m, exit_maintenance: HOST}",
         ),
-        ({"expectations": ["vm_downtime_s <= 3m"]}, "write downtime_s for all the time"),
-        ({"expectations": ["duplicate_vms == 0"]}, "violations == 0 says that no VM runs twice"),
+        ({"expectations": ["vm_downtime_s <= 3m"]}, "use downtime_s for a VM's total downtime"),
+        ({"expectations": ["duplicate_vms == 0"]}, "violations == 0 checks that no VM runs twice"),
         (fault(targets={"random": 1}), "did you mean count?"),
-        (fault(targets="any"), "tries the failure of each"),
+        (fault(targets="any"), "tests each one in turn"),
         (fault(kind="partition", targets={"between": ["a", "b"]}), "peers: {rack: room-b}"),
-        (fault(kind="meteor"), "'fusion docs faults' explains them"),
+        (fault(kind="meteor"), "see 'fusion docs faults'"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
         (
@@ -121,10 +121,10 @@ def fault(**keys):
         (fault(duration="9s"), "duration: unknown key; did you mean lasts?"),
         (fault(targets="random"), "{count: 1}"),
         (fault(targets="room a"), "{rack: room-a}"),
-        (fault(kind="guest_hang", targets="db-1", lasts="0s"), "must be above 0"),
+        (fault(kind="guest_hang", targets="db-1", lasts="0s"), "must be greater than 0"),
         (fault(targets="room-a"), "{rack: room-a}"),
         (fault(targets="db-1"), "{host_of: db-1}"),
-        *((fault(targets="esx-1", lasts=it), "leave lasts out") for it in ("forever", "0s", "1h")),
+        *((fault(targets="esx-1", lasts=it), "omit lasts") for it in ("forever", "0s", "1h")),
     ],
 )
 def test_the_message_has_the_fix(changes, fix, tmp_path):
@@ -185,7 +185,7 @@ def needs(**group):
         ({"hosts": {"pve1": {"cores": 8}}}, "write a list, with the name in each entry"),
         ({"hosts": [{"name": "h", "standby": True}]}, "policy: spare-hosts"),
         (needs(quorum="db-*"), "write the group as {majority: db-*}"),
-        (needs(majority=2), '2 is not text; write for example majority: "db-*"'),
+        (needs(majority=2), '2 is not text; for example, majority: "db-*"'),
         (needs(majority="db-*", primary="db-*"), "a majority that elects a leader"),
         (needs(vms="db-*"), "any, all, majority or primary, or {at_least: 2, of: web-*}"),
         ({"storage": {"arrays": [{"name": "san", "rack": "a"}]}}, "add the fault array_crash"),
@@ -285,8 +285,8 @@ def test_wildcards_count_towards_the_limit_of_clients(wildcard, entries, is_refu
 def test_the_loss_of_a_rack_says_that_arrays_were_spared(more, tmp_path):
     faults = [{"kind": "host_crash", "targets": {"rack": "room-a"}}, *more]
     _, output = fusion("chaos", "run", written(tmp_path, faults=faults, duration="20s", **PASSES))
-    assert "host_crash of esx-1" in output
-    assert ("Storage arrays are in no rack" in output) == (not more)
+    assert "host_crash on esx-1" in output
+    assert ("Storage arrays aren't assigned to racks" in output) == (not more)
 
 
 def test_hosts_with_the_same_name_cause_no_mistake_about_their_racks(tmp_path):
@@ -323,14 +323,14 @@ def test_the_summary_names_the_vms_that_wait_for_a_host(strength, tmp_path):
     more = {"hosts": hosts, "clusters": [{"name": "c", "rules": [rule]}]}
     changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s", "settle": "2s"}
     output = fusion("chaos", "run", "--verbose", written(tmp_path, more, **changes))[1]
-    assert bool(re.search("no host for db-1 .*rule apart", output)) == (strength == "must")
+    assert bool(re.search("no suitable host for db-1 .*rule apart", output)) == (strength == "must")
 
 
 @pytest.mark.parametrize(
     ("kind", "targets", "why"),
     [
-        ("host_crash", {"host_of": "db-1"}, "fencing of esx-1.* more; then: boot of db-1"),
-        ("guest_crash", "db-1", "failed guest of db-1 .vms.on_guest_fault"),
+        ("host_crash", {"host_of": "db-1"}, "fencing of esx-1.* more; then: booting db-1"),
+        ("guest_crash", "db-1", "guest failure on db-1 .vms.on_guest_fault"),
     ],
 )
 def test_the_summary_says_why_a_platform_has_not_restarted_a_vm(kind, targets, why, tmp_path):
@@ -354,7 +354,7 @@ def test_the_summary_names_a_takeover_that_takes_no_time(takeover, targets, is_n
     output = fusion(
         "chaos", "run", "--verbose", written(tmp_path, needs(any="db-*", **takeover), **changes)
     )[1]
-    assert ("requests to any db-* move to another VM at once" in output) == is_named
+    assert ("requests to any db-* switch to another VM instantly" in output) == is_named
 
 
 @pytest.mark.parametrize(
@@ -385,7 +385,9 @@ def test_the_line_of_a_fault_names_its_planes(tmp_path):
     file = written(tmp_path, faults=cuts, duration="20s")
     for options in ([], ["--dry-run"]):
         _, output = fusion("chaos", "run", file, *options)
-        assert re.findall(r"partition of (\S+) \(planes (.*?)\)", output) == [("esx-1", "storage")]
+        assert re.findall("partition on (\\S+) \\(planes: (.*?)\\)", output) == [
+            ("esx-1", "storage")
+        ]
 
 
 @pytest.mark.parametrize("clients", [[{"vms": "all"}], [{"vms": "db-2"}]])
@@ -402,7 +404,7 @@ def test_a_takeover_is_named_although_the_other_member_fails_later(tmp_path):
     crashes = [{"kind": "guest_crash", "targets": f"db-{it}", "at": f"{4 * it}s"} for it in (1, 2)]
     file = written(tmp_path, needs(any="db-*"), faults=crashes, duration="25s", settle="2s")
     assert (
-        "requests to any db-* move to another VM at once"
+        "requests to any db-* switch to another VM instantly"
         in fusion("chaos", "run", "--verbose", file)[1]
     )
 
@@ -423,7 +425,7 @@ def test_the_summary_names_the_orders_and_the_restarts_that_waited(has_room, tmp
         "enter maintenance esx-2 at 0s",
         "exit maintenance esx-2 at 1m20s",
     ]
-    assert bool(re.search("no host for db-1.*maintenance", output)) != has_room
+    assert bool(re.search("no suitable host for db-1.*maintenance", output)) != has_room
 
 
 def test_a_failover_does_not_get_the_reason_of_an_earlier_one(tmp_path):
@@ -460,7 +462,7 @@ def test_only_a_written_objective_has_an_error_budget(tmp_path):
 def test_the_summary_says_what_a_cut_has_not_tested(keys, said, tmp_path):
     changes = fault(kind="partition", lasts="1s", **keys) | {"duration": "5s"}
     output = fusion("chaos", "run", "--verbose", written(tmp_path, **changes))[1]
-    assert "partition of" in output
+    assert "partition on" in output
     assert [each for each in ("add 'traffic'", "--seeds 1..20") if each in output] == said
 
 
@@ -470,7 +472,7 @@ def test_traffic_shows_a_cut_only_to_a_service_that_names_it(over, is_said, tmp_
     traffic = {"traffic": [{"name": "sync", "from": "db-1", "to": "db-2"}]}
     file = written(tmp_path, needs(all="db-2", **over) | traffic, duration="5s", **changes)
     output = fusion("chaos", "run", "--verbose", file)[1]
-    assert "partition of" in output
+    assert "partition on" in output
     assert ("add 'traffic'" in output) == is_said
 
 
@@ -486,8 +488,8 @@ def test_the_fault_for_the_arrays_of_a_rack_can_be_pasted(tmp_path):
         r"add the fault ({.*?})", said_by(tmp_path, faults=faults, duration="9s", **PASSES)
     )
     output = said_by(tmp_path, faults=[*faults, yaml.safe_load(added[1])], duration="9s")
-    assert "array_crash of san-1 at 2s" in output
-    assert "in no rack" not in output
+    assert "array_crash on san-1 at 2s" in output
+    assert "assigned to racks" not in output
 
 
 @pytest.mark.parametrize(("lasts", "is_said"), [({}, True), ({"lasts": "20s"}, False)])
@@ -517,14 +519,14 @@ def test_a_pass_for_one_host_says_nothing_about_others(targets, limit, is_said, 
 def test_no_lost_data_says_nothing_about_a_new_leader(target, is_said, tmp_path):
     changes = fault(at="2s", targets=target) | {"expectations": ["lost_durable_entries == 0"]}
     output = said_by(tmp_path, duration="25s", **changes)
-    assert "host_crash of" in output
+    assert "host_crash on" in output
     assert ("Replication between VMs" in output) == is_said
 
 
 def test_the_summary_names_the_stall_of_a_pool(tmp_path):
     pool = {"storage": {"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}}
     output = said_by(tmp_path, pool, duration="12s", **fault(at="2s", targets="esx-3"))
-    assert "stall of pool tank (storage.pools.stall)" in output
+    assert "pool tank stalled (storage.pools.stall)" in output
 
 
 @pytest.mark.parametrize(
@@ -537,7 +539,7 @@ def test_the_summary_names_the_stall_of_a_pool(tmp_path):
 def test_the_fault_for_a_rack_fits_the_storage(storage, said, tmp_path):
     changes = fault(at="2s", lasts="3s", targets={"rack": "room-a"}) | {"duration": "6s"} | PASSES
     output = said_by(tmp_path, {"storage": storage}, **changes)
-    assert "host_crash of esx-1" in output
+    assert "host_crash on esx-1" in output
     assert re.findall("add the fault ({.*?})", output) == said
 
 
@@ -575,12 +577,12 @@ def test_the_advice_on_votes_names_the_entry_only_for_its_key(is_off, end, tmp_p
 
 @pytest.mark.parametrize(
     ("targets", "said"),
-    [({"rack": "room-a"}, "their quorum"), ({"host_of": "db-1"}, "restarted by HA: db-1")],
+    [({"rack": "room-a"}, "lose quorum"), ({"host_of": "db-1"}, "restarted by HA: db-1")],
     ids=["rack", "host"],
 )
 def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
     output = said_by(tmp_path, in_rooms(3, 2), duration="3m", **fault(at="2s", targets=targets))
-    assert re.findall("their quorum|restarted by HA: db-1", output) == [said]
+    assert re.findall("lose quorum|restarted by HA: db-1", output) == [said]
 
 
 @pytest.mark.parametrize(
@@ -645,8 +647,8 @@ def test_the_summary_says_why_a_vm_without_storage_stays(lasts, is_said, tmp_pat
     cut = fault(kind="partition", at="2s", targets={"host_of": "db-1"}, planes="storage", **lasts)
     cluster = {"clusters": [{"name": "c", "storage_fault": "wait"}]}
     output = said_by(tmp_path, cluster, duration="22s", **cut)
-    assert "partition of" in output
-    assert ("no answer from storage san-1 still down: no timer" in output) == is_said
+    assert "partition on" in output
+    assert ("storage san-1 not responding still down: won't recover" in output) == is_said
 
 
 @pytest.mark.parametrize(
@@ -656,5 +658,5 @@ def test_the_summary_says_that_a_primary_needs_no_majority(members, lost, is_sai
     vms = {"vms": [DATACENTER["vms"][0] | {"count": members}]}
     crash = fault(kind="guest_crash", at="2s", targets=["db-1", "db-2"][:lost])
     output = said_by(tmp_path, vms, duration="10s", **crash, **PASSES)
-    assert "guest_crash of db-1" in output
-    assert ("write majority in place of primary" in output) == is_said
+    assert "guest_crash on db-1" in output
+    assert ("use majority instead of primary" in output) == is_said

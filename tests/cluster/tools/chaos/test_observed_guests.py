@@ -31,4 +31,4 @@ def test_only_a_vm_that_was_lost_on_its_way_may_lack_an_entry(entries, is_comple
     guests = ObservedGuests(operator, Mock(), may_fail=lambda: False)
     guests.note_running([VmSample("db", "h2", VM_STATE_RUNNING)])
     _, missing = asyncio.run(guests.read_checked())
-    assert missing == ("" if is_complete else "it has no entry of db on h2")
+    assert missing == ("" if is_complete else "it has no entry for db on h2")

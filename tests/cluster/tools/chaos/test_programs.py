@@ -141,7 +141,7 @@ def test_remarks_name_delays_and_what_was_not_applied() -> None:
     assert "250 ms late" in late
     assert all(word in applied for word in ("steal", "reads", "O_DSYNC", "survive a power cut"))
     assert "slow_host" in applied
-    assert "does not repeat exactly" in repeats
+    assert "isn't exactly repeatable" in repeats
 
 
 def test_repetitions_in_a_log_are_left_out_first() -> None:

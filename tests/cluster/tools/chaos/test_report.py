@@ -133,18 +133,18 @@ class TestThePage:
             "Figures",
         ):
             assert heading in words
-        assert "7 others as usual all the time" in words
+        assert "7 others unaffected throughout" in words
         assert "web-01: fencing of cna-03, from 19.7s to 29.7s" in words
         assert "build-02 migrating" not in words
         assert "a host dies: host crash of cna-03 from 20s for 40s" in words
-        assert "shop-05 had no answer for 26.1s, from 19.9s" in words
-        assert "web-02 to db-01 (sql) had no answer for 8.5s, from 21s" in words
-        assert "web-03 to db-02 (sql) had" not in words
+        assert "shop-05 got no response for 26.1s, starting at 19.9s" in words
+        assert "web-02 to db-01 (sql) got no response for 8.5s, starting at 21s" in words
+        assert "web-03 to db-02 (sql) got" not in words
         assert "build-02 from cna-01 to cna-05: moved, in 9.5s, paused for 210ms" in words
 
     def test_tells_why_each_vm_migrated_and_hosts_were_switched(self) -> None:
         words = told(chaos_evidence.balanced())
-        for cause in ("on request", "to evacuate a host", "by balancing"):
+        for cause in ("on request", "to evacuate a host", "by DRS"):
             assert cause in words
         assert "cna-02, rule" in words
         assert "Reason: VM web-14 from cna-01 to cna-02: must not run with web-13" in words
@@ -153,7 +153,7 @@ class TestThePage:
         assert "CPU distance" in words
         quiet = told(chaos_evidence.passed())
         assert "Power management" not in quiet
-        assert "Moves by balancing" not in quiet
+        assert "DRS migrations" not in quiet
 
     def test_shows_when_vms_had_no_standby(self) -> None:
         evidence = chaos_evidence.passed()
@@ -174,7 +174,7 @@ class TestThePage:
         words = told(replace(evidence, run=replace(evidence.run, protection=spans)))
         assert "db-01 taken over by its standby for 500ms, from 20s" in words
         assert "db-01 without a standby for 2.5s, from 20.5s" in words
-        assert "1 other protected all the time" in words
+        assert "1 other protected throughout" in words
         assert "Fault tolerance" not in told(evidence)
 
     def test_has_a_lane_for_each_cause_of_many_migrations(self) -> None:
@@ -186,10 +186,10 @@ class TestThePage:
 
     def test_leaves_out_what_nobody_saw(self) -> None:
         words = told(chaos_evidence.without_clients())
-        assert "had no answer" not in words
+        assert "got no response" not in words
         assert "Latency" not in words
         assert "Availability" not in words
-        assert "10s fencing of cna-03, 14s boot of web-03" in words
+        assert "10s fencing of cna-03, 14s booting web-03" in words
 
     def test_shows_200_restarts_and_says_what_it_left_out(self) -> None:
         words = read(written("crowded"))
@@ -244,7 +244,7 @@ class TestThePage:
         evidence = chaos_evidence.passed()
         (fault,) = evidence.run.faults
         assert "from the first fault to the platform's first error" in told(evidence)
-        assert "Without Prometheus, alerts are unknown." in told(evidence)
+        assert "Alerts weren't recorded because the run didn't use Prometheus." in told(evidence)
         alerts = (
             ObservedAlert("FusionExperimentRunning", "info", "demo", 0.0, fault.began_s + 1.0),
             ObservedAlert("FusionHeartbeatLate", "warning", "cna-03", fault.began_s + 3.0, None),
@@ -283,7 +283,7 @@ class TestThePage:
         bar = re.findall(r'flex-grow: (\d+)" title="(.*?)"', head)
         assert bar == [
             ("1000", "fencing of cna-03 (storage.lease)"),
-            ("1400", "boot of web-03 (vms.boot)"),
+            ("1400", "booting web-03 (vms.boot)"),
         ]
         tiles = re.search('class="measures".*?</dl>', rest)[0]
         assert '<div class="decided fail"><dt>RTO' in tiles
@@ -297,7 +297,7 @@ class TestThePage:
         evidence = chaos_evidence.passed()
         waits = tuple(Wait(vm, Cause.POOL_STALL, "tank", 20.0, 45.0) for vm in ("a", "b"))
         words = told(replace(evidence, run=replace(evidence.run, waits=waits)))
-        assert words.count("stall of pool tank, from 20s to 45s") == 1
+        assert words.count("pool tank stalled, from 20s to 45s") == 1
 
     @pytest.mark.parametrize(("lost", "judgement"), [(0.0, "pass"), (3.0, "fail")])
     def test_says_what_was_measured_once(self, lost: float, judgement: str) -> None:
@@ -436,7 +436,7 @@ class TestWords:
 
     def test_figures_have_names_and_units(self) -> None:
         assert FigureKey.parsed("longest_gap_s@web-*").title == "Longest gap of web-*"
-        assert FigureKey("vms_running_share").title == "VMs running, share"
+        assert FigureKey("vms_running_share").title == "VMs running (share)"
         assert FigureKey("rto_s").shown(22.4) == "22.4s"
         assert FigureKey("errors").shown(1.0) == "1 request"
         assert FigureKey("lost_entries").shown(1.0) == "1 entry"

@@ -94,7 +94,7 @@ def test_all_charts_are_drawn(browser: Browser, pages: dict[str, Path]) -> None:
     browser.open(pages["passed"])
     drawn = browser.answer(CHARTS)
     labels = " ".join(label for label, _, _ in drawn)
-    for expected in ("host crash", "cna-03 dead", "web-01: fencing", "build-02", "had no answer"):
+    for expected in ("host crash", "cna-03 dead", "web-01: fencing", "build-02", "got no response"):
         assert expected in labels
     for expected in ("Latency of 16 clients", "VMs running", "Latency p95", "error: 1"):
         assert expected in labels

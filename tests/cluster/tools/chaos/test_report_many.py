@@ -32,13 +32,13 @@ class TestThePage:
         assert "What happens to my services when one host of eight dies?" in words
         assert "196 pass" in words
         assert "1 inconclusive" in words
-        assert re.search(r"Did not pass under seeds (\d+, ){3}\d+\.", words)
+        assert re.search("Did not pass with seeds (\\d+, ){3}\\d+\\.", words)
         assert "Differences" not in words
 
     def test_of_two_compares_them(self) -> None:
         campaign = chaos_trials.compared()
         words = read(many_page(campaign))
-        assert "What differs: fixed-detector or phi-detector?" in words
+        assert "Comparison: fixed-detector vs phi-detector" in words
         assert "phi-detector less fixed-detector" in words
         assert campaign.command in words
         for difference in campaign.differences:
@@ -64,7 +64,7 @@ class TestThePage:
     def test_draws_what_varies_on_demand_and_lists_the_rest(self) -> None:
         markup = many_page(chaos_trials.alone())
         charts = re.findall(r'<details( open="")? class="spread"><summary>([^<]*)', markup)
-        titles = ["RTO", "Availability", "By class of VMs", "Longest gap of web-*"]
+        titles = ["RTO", "Availability", "By VM class", "Longest gap of web-*"]
         assert charts == [("", title) for title in titles]
         assert "Always 0: Lost durable entries." in read(markup)
 
@@ -77,7 +77,7 @@ class TestThePage:
         some = replace(trials, judgements=judged, distributions=found)
         words = read(many_page(replace(campaign, trials=(some,), wanted_seeds=200)))
         assert f"under {ended} of 200 seeds, interrupted" in words
-        assert f"It was interrupted after {ended} of 200 seeds." in words
+        assert f"Interrupted after {ended} of 200 seeds." in words
         assert "nterrupted" not in read(many_page(replace(campaign, wanted_seeds=200)))
 
     def test_is_the_same_for_the_same_outcomes(self) -> None:

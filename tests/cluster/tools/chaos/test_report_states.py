@@ -43,4 +43,4 @@ def test_a_crashed_host_is_dead_until_an_order_switches_it_on(tmp_path, order):
     spans = [each for each in host_states(evidence.run) if each.entity == "h1"]
     assert [each.state for each in spans if 2 <= each.from_s < 22] == ["dead"]
     assert spans[-1].state == "normal"
-    assert "host_crash of h1 at 2s for 20s" in answer_of(evidence).text()
+    assert "host_crash on h1 at 2s for 20s" in answer_of(evidence).text()

@@ -9,7 +9,7 @@ from tests.support.experiments.chaos_evidence import EMPTY, passed, with_service
 
 def test_a_page_shows_services_and_names_stay_text() -> None:
     markup = page(with_services())
-    assert "1 other answered all the time" in markup
+    assert "1 other up throughout" in markup
     assert "any &lt;b&gt;web&lt;/b&gt;-*" in markup
     assert "0.61 % of its 30-day error budget (43m12s at 99.9 %)" in markup
     assert "84.25 %" in markup

@@ -33,10 +33,10 @@ RUN = Run((Measurement(60.0, {}),), {}, faults=(HANG,), began_s=100.0)
 @pytest.mark.parametrize(
     ("until_s", "late_s", "stalls"),
     [
-        (135.0, 5.0, ["vrm did not run for 5s at 30s"]),
+        (135.0, 5.0, ["vrm stalled for 5s at 30s"]),
         (135.0, 0.9, []),  # less than a heartbeat
         (120.3, 10.1, []),  # the fault
-        (126.0, 16.0, ["vrm did not run for 16s at 10s"]),
+        (126.0, 16.0, ["vrm stalled for 16s at 10s"]),
         (99.0, 5.0, []),  # before the run
         (170.0, 5.0, []),  # after it
     ],
@@ -48,7 +48,7 @@ def test_only_long_delays_without_a_hang_are_stalls(until_s, late_s, stalls):
 @pytest.mark.parametrize(
     ("until_s", "late_s", "late"),
     [
-        (115.0, 5.0, ["an order to begin or heal a fault took 5s at 10s"]),  # also that of a hang
+        (115.0, 5.0, ["a command to inject or heal a fault took 5s at 10s"]),  # also that of a hang
         (110.9, 0.9, []),
         (99.0, 5.0, []),
     ],
@@ -76,9 +76,9 @@ def test_a_stall_makes_a_run_inconclusive_and_a_wait_does_not():
     waited = replace(RUN, waited_s={"stalled": 29.8, "behind": 0.4, "paused": 0.2})
     assert judge(experiment, RUN, waited) == calm
     assert explain_waits(waited).startswith("Emulated time waited 30s for this machine;")
-    verdict = judge(experiment, RUN, replace(RUN, stalls=("vrm did not run for 5s at 30s",)))
+    verdict = judge(experiment, RUN, replace(RUN, stalls=("vrm stalled for 5s at 30s",)))
     assert verdict.judgement is Judgement.INCONCLUSIVE
-    assert "vrm did not run for 5s" in verdict.why
+    assert "vrm stalled for 5s" in verdict.why
 
 
 def test_a_process_that_follows_the_wall_clock_serves_its_delays():

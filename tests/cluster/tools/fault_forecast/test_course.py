@@ -82,7 +82,7 @@ def test_a_long_fault_by_chance_costs_its_share_of_the_whole_time(kind, keys, sh
         found = dc.forecast(kind, "h1", duration="4h", planes=["service"], **keys)
     [shop] = found.services
     assert shop.lost_s / (4 * 3600) == pytest.approx(share, rel=0.3)
-    assert any("acts by chance" in note for note in found.notes)
+    assert any("fault is random" in note for note in found.notes)
 
 
 def forecast_with_a_short_guard():
@@ -91,7 +91,7 @@ def forecast_with_a_short_guard():
     with patch.object(course, "GUARD_S", 9.0):
         found = forecast(now, Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("h1",)))
     [shop] = found.services
-    assert "had not come to rest" in found.unfinished
+    assert "hadn't settled" in found.unfinished
     assert shop.lost_s == pytest.approx(9.0, abs=2.0)
 
 

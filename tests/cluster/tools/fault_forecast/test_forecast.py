@@ -61,7 +61,7 @@ def forecast_in(folder: Path, *faults: tuple[float, Fault], known: bool = True) 
     assert expected.keys() == ran_s.keys()
     assert expected == pytest.approx(ran_s, abs=2.0)
     assert found.notes == (
-        () if known else ("cna-1 has sent no heartbeat for 7 s, and is treated as failed",)
+        () if known else ("cna-1 hasn't sent a heartbeat for 7 s, and is treated as dead",)
     )
     return found
 
@@ -103,7 +103,7 @@ def test_vms_wait_for_their_array_and_for_room(tmp_path: Path) -> None:
     found = forecast_in(tmp_path, (0.0, fault(K.ARRAY_CRASH, "san-1")))
     assert len(found.vms) == 10
     assert {each.silent_s for each in found.vms} == {INFINITE}
-    assert {each.why for each in found.vms} == {"no answer from storage san-1"}
+    assert {each.why for each in found.vms} == {"storage san-1 not responding"}
     [shop] = found.services
     assert shop.lost_s == INFINITE
     assert {(it.awaited[0].cause, it.returns_s) for it in found.accounts} == {

@@ -51,7 +51,7 @@ def test_a_restart_waits_for_the_rest_of_an_outage(outage: str) -> None:
         begin(dc)
         dc.run(10)
         why = dc.status().management_down
-        assert check_forecast(dc, "h3") == [f"management is down already: {why}; HA waits"]
+        assert check_forecast(dc, "h3") == [f"management is already down: {why}; HA waits"]
 
 
 def test_a_takeover_waits_for_a_standby_that_boots() -> None:
@@ -67,5 +67,5 @@ def test_a_restart_that_needs_no_management_does_not_wait() -> None:
         dc.fault("vrm_crash")
         dc.run(10)
         [cause] = check_forecast(dc, "h3")
-    assert cause.startswith("management is down already")
-    assert cause.endswith("HA goes on")
+    assert cause.startswith("management is already down")
+    assert cause.endswith("HA still works")

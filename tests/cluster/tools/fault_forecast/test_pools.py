@@ -174,7 +174,7 @@ def test_a_loss_of_disks_says_which_volumes_are_left_out():
     with pooled(4, top={"clients": []}) as dc:
         now = present_of(dc).before
     [note] = unseen_losses(now, [Fault(FaultKind.DISK_LOSS, 0.0, 0.0, ("h1",))])
-    assert "detached volumes and shared volumes of guest clusters on tank" in note
+    assert "detached volumes and guest clusters' shared volumes on tank" in note
     assert not list(unseen_losses(now, [Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("h1",))]))
 
 

@@ -112,8 +112,8 @@ def test_changes_since_the_launch_are_taken_over(tmp_path: Path) -> None:
     datacenter_now, notes = survey_start(now)
     assert {"web-1", "web-2"}.isdisjoint(datacenter_now.services[0].vms)
     assert notes == (
-        "services are surveyed without web-1, web-2: not running",
-        "closed_port of web-4 is still active, but is treated as healed",
+        "services are surveyed without web-1, web-2 (not running)",
+        "closed_port on web-4 is still active, but is treated as healed",
     )
 
 

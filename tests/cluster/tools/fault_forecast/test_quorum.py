@@ -25,7 +25,7 @@ def test_a_host_has_no_vote_until_it_has_booted(after_s: float, is_reset: bool) 
         dc.fault("host_crash", "h1")
         dc.run(20)
         assert ("h2" in resets(dc)) == is_reset
-    assert any("h2 loses its quorum and resets" in each for each in found.causes) == is_reset
+    assert any("h2 loses quorum and resets" in each for each in found.causes) == is_reset
     assert all(vm.runs_after_s for vm in found.vms)
 
 
@@ -42,7 +42,7 @@ def test_an_added_host_does_not_count_until_it_has_booted(hosts: int, is_reset: 
         assert found.vms[0].runs_after_s == pytest.approx(dc.now - began_s, abs=4)
     assert bool(found.causes) == is_reset
     assert not any("bring new back" in each for each in found.causes)
-    assert list(found.notes) == ["new is booting, and treated as off until the boot has ended"]
+    assert list(found.notes) == ["new is booting, and treated as off until booted"]
 
 
 @pytest.mark.parametrize("begins", ["reset", "power on"])
@@ -93,7 +93,7 @@ def test_a_cluster_without_a_quorum_has_forecasts_but_no_survey() -> None:
         found = dc.forecast("host_crash", "h2")
         with pytest.raises(Refused, match="cluster lab has no quorum"):
             survey_start(present_of(dc))
-    assert list(found.causes) == ["cluster lab has no quorum already"]
+    assert list(found.causes) == ["cluster lab has already lost quorum"]
     assert {vm.vm: vm.down_already for vm in found.vms} == {"vm-1": True, "vm-2": False}
 
 

@@ -26,7 +26,7 @@ def test_a_stop_makes_room_for_a_restart(tmp_path):
         now = present_of(dc)
     assert staying_down(now, CRASH, ["h1"]) == {}
     array = Fault(FaultKind.ARRAY_CRASH, 0.0, 60.0, ("san-1",))
-    assert staying_down(now, array, []) == {"v1": "no answer from storage san-1"}
+    assert staying_down(now, array, []) == {"v1": "storage san-1 not responding"}
 
 
 @pytest.mark.parametrize(

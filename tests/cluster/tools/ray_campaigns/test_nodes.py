@@ -27,7 +27,9 @@ def test_a_node_that_dies_costs_no_outcome() -> None:
     assert sorted(map(told, found), key=lambda each: each.seed) == [
         told(run(REQUEST.with_seed(seed))) for seed in range(1, 9)
     ]
-    assert warnings == ["runs go on without node b: the process that runs seeds ended with code -9"]
+    assert warnings == [
+        "continuing without node b: the process that runs seeds exited with code -9"
+    ]
 
 
 def test_runs_go_on_here_when_no_node_is_left() -> None:
@@ -36,7 +38,7 @@ def test_runs_go_on_here_when_no_node_is_left() -> None:
         found = list(Campaign(REQUEST.with_seed, range(1, 5), 1, nodes=nodes).outcomes())
     assert sorted(outcome.seed for outcome in found) == [1, 2, 3, 4]
     assert all(outcome.sound for outcome in found)
-    assert warnings[-1] == "no node of the Ray cluster is left; the remaining runs take place here"
+    assert warnings[-1] == "no Ray nodes are left; the remaining runs continue on this machine"
 
 
 def some_go_wrong(request: RunRequest) -> RunOutcome:

@@ -42,15 +42,20 @@ CASES = {
         web("any", "h1", "h3") | QUORUM | {"hosts": RACKS},
         [cut(LEFT, {"rack": "r2"})],
         Sort.NO_QUORUM,
-        ["an arbiter"],
+        ["a witness (arbiter)"],
     ),
-    "two nodes apart": (SPREAD | QUORUM | TWO, [cut("h1", "h2")], Sort.NO_QUORUM, ["an arbiter"]),
+    "two nodes apart": (
+        SPREAD | QUORUM | TWO,
+        [cut("h1", "h2")],
+        Sort.NO_QUORUM,
+        ["a witness (arbiter)"],
+    ),
     "two nodes without any link": (SPREAD | QUORUM | TWO, [cut("h*")], Sort.NETWORK, []),
     "the other node has no quorum": (
         GATHERED | QUORUM | TWO,
         [fault()],
         Sort.NO_QUORUM,
-        ["an arbiter"],
+        ["a witness (arbiter)"],
     ),
     "the other node has the arbiter": (GATHERED | ARBITER | TWO, [fault()], Sort.TOGETHER, [APART]),
     "the arbiter is away": (SPREAD | ARBITER | TWO, [NO_WITNESS, fault()], Sort.WITNESS, []),
@@ -79,7 +84,7 @@ CASES = {
         {},
         NO_STORAGE["faults"],
         Sort.STORAGE_FAULT,
-        ["a restart on a host that has storage"],
+        ["restarts on a host with storage access"],
     ),
     "all hosts lose their users": (SPREAD, [cut("h*", planes="service")], Sort.USER_PATH, []),
     "a cut of no consequence": (
@@ -151,7 +156,7 @@ def test_no_rule_is_tested_while_the_other_host_is_in_maintenance(tmp_path):
     assert titles == ["one more host"]
 
 
-@pytest.mark.parametrize(("count", "words"), [(1, "add a host, with"), (2, "add a second VM")])
+@pytest.mark.parametrize(("count", "words"), [(1, "add a host with"), (2, "add a second VM")])
 def test_a_second_vm_needs_a_host_that_the_orders_spare(tmp_path, count, words):
     datacenter = {"hosts": [hosts(count)], "vms": [vm("db", "h1", autostart=True)]}
     orders = [{"at": 1, "do": "host reboot h1 --shut-down"}]

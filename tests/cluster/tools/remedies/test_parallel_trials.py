@@ -85,7 +85,7 @@ def refuse(*_, **__):
     raise Refused("it is too long")
 
 
-DIED = "It has no result: the process that ran it died (signal 9)."
+DIED = "The run produced no result: the process that ran it died (signal 9)."
 LOSSES = {
     "worker": (parallel_trials, "try_candidate", die, DIED),
     "copy": (SettledDatacenter, "run", die, DIED),

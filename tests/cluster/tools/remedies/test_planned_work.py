@@ -30,13 +30,13 @@ def pool(like, members):
 
 
 CASES = {
-    "rule": (APART, ROLL, "the rule apart as should"),
-    "rule against a restart": (APART, {}, "the rule apart as should"),
+    "rule": (APART, ROLL, 'rule apart relaxed to "should"'),
+    "rule against a restart": (APART, {}, 'rule apart relaxed to "should"'),
     "room": (TWO | {"vms": [vm("db", "h1", 20), vm("web", "h2", 20)]}, ROLL, "one more host"),
     "quorum": (
         TWO | {"clusters": [{"name": "c", "quorum": {"watchdog": "5s"}}]},
         ROLL,
-        "an arbiter",
+        "a witness (arbiter)",
     ),
     "CPUs": (TWO | {"hosts": MIXED}, ROLL, "a CPU baseline"),
     "none in service": ({"hosts": [hosts(2)]}, DURING, "one more host"),

@@ -24,9 +24,9 @@ def test_the_missing_domains_are_the_fewest_that_survive(size):
 @pytest.mark.parametrize(
     ("least", "is_of_racks", "domains", "advice"),
     [
-        (3, True, 2, "add a third failure domain, and spread the VMs over 3 racks"),
-        (3, False, 3, "add a fourth failure domain, and spread the VMs over 4 hosts"),
-        (4, True, 2, "add 3 failure domains, and spread the VMs over 5 racks"),
+        (3, True, 2, "add a third failure domain and spread the VMs across 3 racks"),
+        (3, False, 3, "add a fourth failure domain and spread the VMs across 4 hosts"),
+        (4, True, 2, "add 3 failure domains and spread the VMs across 5 racks"),
     ],
 )
 def test_advice_counts_the_domains_that_are_out_of_use(least, is_of_racks, domains, advice):

@@ -124,8 +124,8 @@ def test_the_lines_of_a_remedy_give_the_datacenter_that_has_passed(tmp_path, nam
 
 
 MOVE = {"initial_host": "h3"}
-DODGES = "it only moves db out of the fault"
-CANNOT_FOLLOW = "it moves db, and the fault cannot follow"
+DODGES = "it only moves db away from the fault"
+CANNOT_FOLLOW = "it moves db out of the fault's reach, so it can't be tested"
 
 #: Keys of the datacenter and of the experiment, new keys of the first VM, and the objection.
 WRONG_REASONS = {
@@ -213,7 +213,7 @@ def test_the_fault_also_follows_the_vm_of_a_shorter_outage(tmp_path, needs):
     trial = try_candidate(candidates_for(loaded, evidence)[0], loaded, evidence)
     assert (trial.outcome, trial.why) == (
         TrialOutcome.REJECTED,
-        "it only moves web out of the fault",
+        "it only moves web away from the fault",
     )
 
 

@@ -36,7 +36,7 @@ def result(*steps: tuple[float, float]) -> TrialResult:
 
 
 def test_an_outage_from_the_beginning_is_not_due_to_the_failure() -> None:
-    with pytest.raises(Refused, match="shop gets no answer even without a failure"):
+    with pytest.raises(Refused, match="shop doesn't respond even without a failure"):
         check_answers(result((0.5, 22.0)))
 
 
@@ -61,4 +61,4 @@ def test_a_service_that_nobody_reaches_is_refused(fusion: Fusion, tmp_path: Path
     file.write_text(FILE % ", {any: db-1}", encoding="utf-8")
     done = fusion("chaos", "survey", str(file), "--jobs", "1")
     assert done.code == 2
-    assert "do not reach 'any db-1'" in done.err
+    assert "don't reach 'any db-1'" in done.err

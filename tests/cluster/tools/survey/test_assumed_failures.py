@@ -24,7 +24,7 @@ def test_the_default_rack_and_array_are_marked_everywhere(fusion, tmp_path):
     assert marks(document["weak_spots"]) == expected | {"host h3 dies": []}
     assert marks(document["singles"]) == expected | {"host h3 dies": [], "host h1 dies": []}
     assert "  1  array san-1 dies (assumed array)" in terminal.splitlines()
-    assert "The worst for VMs: array san-1 dies (assumed array)." in junit.read_text("utf-8")
+    assert "Worst failure for VMs: array san-1 dies (assumed array)." in junit.read_text("utf-8")
     page = (out / "survey.html").read_text("utf-8")
     assert page.count("loses power<small>assumed rack</small>") == 2  # table and weak spot
 

@@ -41,14 +41,14 @@ def test_a_cluster_has_one_line_and_harmful_hosts_keep_theirs() -> None:
     assert printed(found)[1:7] == [
         "host b-h2 dies: 1 VM is still down: wiki (no HA)",
         "",
-        "A host dies, and all VMs return",
+        "A host dies and all VMs recover",
         "a: any of 22 hosts, at most 3 VMs, back within 33s",
         "b: 1 of 2 hosts, at most 1 VM, back within 31s",
-        "c: 1 of 24 hosts, at most 4 VMs, back within 34s; 23 hosts not tried",
+        "c: 1 of 24 hosts, at most 4 VMs, back within 34s; 23 hosts not tested",
     ]
-    unfolded, _, folded = page(found, "", "", {}).partition("24 host failures after which")
+    unfolded, _, folded = page(found, "", "", {}).partition("24 host failures from which")
     assert "1 of 2 hosts, up to 1 VM still down" in unfolded
-    assert "d<small>3 hosts not tried" in unfolded
+    assert "d<small>3 hosts not tested" in unfolded
     assert ("host b-h2 dies" in unfolded, "host a-h2 dies" in unfolded) == (True, False)
     assert "host a-h2 dies" in folded
 
@@ -66,7 +66,7 @@ def test_the_terminal_counts_clusters_beyond_its_limit(clusters: int) -> None:
     hosts = {f"c{number}": 1 for number in range(clusters)}
     text = printed(quick([host(name, 1) for name in hosts], **hosts))
     assert sum("its only host" in line for line in text) == MOST_CLUSTERS
-    assert ("and 1 more cluster; --report has all" in text) == (clusters > MOST_CLUSTERS)
+    assert ("and 1 more cluster; --report lists all" in text) == (clusters > MOST_CLUSTERS)
 
 
 def test_a_group_hides_no_stall_service_or_overfilled_host() -> None:

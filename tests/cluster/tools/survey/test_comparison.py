@@ -56,8 +56,8 @@ def test_a_weak_spot_is_not_gone_with_its_service() -> None:
     assert [spot["services"] for spot in found.to_json()["not_compared"]] == [["shop"]]
     text = "\n".join(text for _, text in comparison_lines(found))
     for output in (text, "".join(changes(found, "old.yaml", ""))):
-        assert "Not compared, since their services or VMs are missing there" in output
-        assert "are gone" not in output
+        assert "Not compared because their services or VMs are missing from that design" in output
+        assert "Fixed weak spots" not in output
 
 
 def shop(*groups: list[str]) -> list[ServiceSpec]:
@@ -97,7 +97,7 @@ def test_services_may_exist_in_one_design_only() -> None:
     assert known == [("shop", False, False), ("login", False, True), ("licences", True, False)]
     assert [each.difference is None for each in found.services] == [False, True, True]
     text = "\n".join(text for _, text in comparison_lines(found))
-    assert "login: does not exist there" in text
+    assert "login: does not exist in that design" in text
     assert "licences: new, 10 min a year" in text
     assert "does not exist" in "".join(changes(found, "old.yaml", "changed/survey.html"))
     assert [each["after_s"] for each in found.to_json()["services"]] == [600.0, None, 600.0]
@@ -123,5 +123,5 @@ def test_differences_become_words() -> None:
 def test_a_design_for_which_no_time_was_left_is_not_compared() -> None:
     found = comparison_of(result(["shop"]), replace(result(["shop"]), runs=0, complete=False))
     texts = [text for _, text in comparison_lines(found) if text]
-    assert texts == ["new.yaml was not surveyed, since the time limit was reached"]
+    assert texts == ["new.yaml was not surveyed because the time limit was reached"]
     assert "not surveyed" in "".join(changes(found, "old.yaml", ""))

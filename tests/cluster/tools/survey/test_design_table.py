@@ -33,7 +33,7 @@ def cells(design: Column, kind: FailureKind = FailureKind.HOST) -> dict[str, str
     [
         (column(), "9", "none"),
         (column(tried=3), "at least 9", "unknown"),
-        (column(others={FailureKind.HOST: WorstCase(4)}), "not tried", "not tried"),
+        (column(others={FailureKind.HOST: WorstCase(4)}), "not tested", "not tested"),
     ],
 )
 def test_only_a_complete_result_says_none(design: Column, affected: str, staying_down: str) -> None:
@@ -44,7 +44,7 @@ def test_only_a_complete_result_says_none(design: Column, affected: str, staying
 
 def test_a_missing_array_cannot_fail_but_undescribed_switches_can() -> None:
     assert set(cells(column(), FailureKind.ARRAY).values()) == {"no array", "-"}
-    assert cells(column(), FailureKind.SWITCH)["stay down"] == "not tried"
+    assert cells(column(), FailureKind.SWITCH)["stay down"] == "not tested"
 
 
 @pytest.mark.parametrize(
@@ -58,7 +58,7 @@ def test_a_missing_array_cannot_fail_but_undescribed_switches_can() -> None:
     ],
 )
 def test_redundancy_in_words(redundancy: Redundancy, text: str) -> None:
-    assert cells(column(redundancy=redundancy))["Redundant again"] == text
+    assert cells(column(redundancy=redundancy))["Redundancy restored"] == text
 
 
 @pytest.mark.parametrize("is_assumed", [True, False])
@@ -66,7 +66,7 @@ def test_times_without_a_source_are_marked_and_explained(is_assumed: bool) -> No
     design = column(setup={"timers": replace(SETUP.timers, is_failover_assumed=is_assumed)})
     assert cells(design)["restart"] == "9 for 40s" + "*" * is_assumed
     text = "\n".join(side_by_side_lines(SideBySide.of([column("old"), design]), 80))
-    assert ("* This time rests on" in text) is is_assumed
+    assert ("* This time depends on" in text) is is_assumed
 
 
 @pytest.mark.parametrize(("designs", "tables"), [(2, 1), (4, 1), (5, 2), (7, 2), (8, 3)])

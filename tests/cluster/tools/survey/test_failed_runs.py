@@ -30,7 +30,7 @@ def test_the_survey_is_unfinished_and_names_the_cause(monkeypatch, tmp_path):
     file.write_text(json.dumps(SOURCE))
     code, output = fusion("chaos", "survey", str(file), "--jobs", "1", "--junit", str(junit))
     assert code == 3, output
-    assert "Runs have failed" in output and "signal 9" in output
+    assert "Some runs failed" in output and "signal 9" in output
     assert "<error" in junit.read_text()
 
 

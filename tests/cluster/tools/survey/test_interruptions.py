@@ -79,7 +79,7 @@ def test_ctrl_c_during_the_launch(
     monkeypatch.setattr(survey_runs, "trials", pressed)
     done = fusion("chaos", "survey", file, "--report", str(tmp_path / "out"), "--jobs", "1")
     assert done.code == 130, done.err
-    assert re.search(r"None of \d+ failures was tried", done.out)
+    assert re.search("None of \\d+ failures was tested", done.out)
     written = json.loads((tmp_path / "out" / "survey.json").read_text(encoding="utf-8"))
     assert [service["verdict"] for service in written["services"]] == ["unknown"]
     assert (tmp_path / "out" / "survey.html").is_file()

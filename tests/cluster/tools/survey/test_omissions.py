@@ -66,7 +66,7 @@ def test_no_objective_is_met_that_untried_pairs_could_break(tmp_path: Path) -> N
     tree["services"] = [db | {"objective": "99.99%"}, db | {"name": "lax", "objective": "99%"}]
     strict, lax = deaths(tmp_path, tree, roles=("host",), pairs=False).services
     assert (strict.verdict, lax.verdict) == (Verdict.UNCERTAIN, Verdict.MET)
-    assert "not tried" in strict.at_least
+    assert "untested pairs" in strict.at_least
 
 
 def test_the_only_rack_is_in_every_list(tmp_path: Path) -> None:
@@ -77,8 +77,8 @@ def test_the_only_rack_is_in_every_list(tmp_path: Path) -> None:
     assert "rack loses power" in [rate.failure for rate in result.rates]
     assert result.to_json()["period_s"] == YEAR_S
     for output in outputs(result):
-        assert "all hosts of cluster main are in rack a" in output
-        assert "put hosts into a second rack" in output
+        assert "all hosts in cluster main are in rack a" in output
+        assert "move some hosts to a second rack" in output
         assert "an average year" in output
         assert all(sentence in unescape(output) for sentence in result.assumptions)
 
@@ -88,7 +88,7 @@ def test_a_replica_that_finds_no_host_is_not_blamed(tmp_path: Path) -> None:
     tree["clusters"][0]["rules"] = [{"name": "apart", "kind": "keep-apart", "vms": "db-*"}]
     [spot] = deaths(tmp_path, tree, roles=("rack",), pairs=False).weak_spots
     assert (
-        spot.services[0].why == "all VMs of db-* are in rack a; 8s fencing of h2, 2s boot of db-2"
+        spot.services[0].why == "all VMs in db-* are in rack a; 8s fencing of h2, 2s booting db-2"
     )
 
 
@@ -104,8 +104,8 @@ def test_an_import_is_summed_up_by_failure(fusion: Fusion, tmp_path: Path) -> No
     result = deaths(tmp_path, file, pairs=False)
     assert [service.name for service in result.services] == ["desk2", "desk1"]
     for output in outputs(result):
-        assert "1 VM returned within 3" in output
-        assert "desk2 (host down, until the repair)" in output
+        assert "1 VM recovered within 3" in output
+        assert "desk2 (host down, until repaired)" in output
         assert "each running VM counts as one" in output
         assert "assumed to be in one rack" in output
         assert "assumed to be on one array" in output

@@ -144,7 +144,7 @@ def test_a_forecast_names_the_lost_quorum(tmp_path: Path) -> None:
     with Datacenter.simulate(design(tmp_path, 2, QUORUM)) as dc:
         found = dc.forecast("host_crash", "h1")
     assert [vm.restarts_on for vm in found.vms] == [None] * 3
-    assert found.causes[0].startswith("h2 loses its quorum and resets; add a vote")
+    assert found.causes[0].startswith("h2 loses quorum and resets; add a vote")
 
 
 def test_a_forecast_follows_autostart(tmp_path: Path) -> None:
@@ -192,7 +192,7 @@ def test_failovers_can_take_the_room_of_autostart(
     [own] = (
         it for it in result_alone(survey_one, file, "host h2 dies").services if it.name == "own"
     )
-    assert ("take the room" not in own.at_least) == is_safe
+    assert ("use up the capacity" not in own.at_least) == is_safe
     with Datacenter.simulate(file) as dc:
         crash = dc.fault("host_crash", "h2")
         dc.fault("host_crash", "h1")
@@ -217,7 +217,7 @@ def test_a_remedy_names_all_that_a_vm_without_ha_lacks(
 ) -> None:
     result = result_alone(survey_one, design(tmp_path, 2, cluster), failure)
     [own] = (it for spot in result.weak_spots for it in spot.services if it.name == "own")
-    assert (own.sort, "also need high availability" in own.remedy) == (sort, needs_ha)
+    assert (own.sort, "also need HA" in own.remedy) == (sort, needs_ha)
 
 
 def test_a_vm_waits_for_a_host_on_standby(tmp_path: Path) -> None:
@@ -229,14 +229,14 @@ def test_a_vm_waits_for_a_host_on_standby(tmp_path: Path) -> None:
     file.write_text(resolved_text(replace(datacenter, hosts=hosts)))
     result = result_alone(survey_one, file, "host h1 dies")
     [effect] = result.weak_spots[0].services
-    assert "boot of host h2" in effect.why
+    assert "booting host h2" in effect.why
     assert "least_hosts" in effect.remedy
     assert not result.services[0].at_least  # no further host can go off
 
 
 @pytest.mark.parametrize(
     ("failure", "words"),
-    [("host h1 loses storage", "no answer from storage"), ("VM vm hangs", "boot of vm")],
+    [("host h1 loses storage", "not responding"), ("VM vm hangs", "booting vm")],
 )
 def test_a_protected_vm_boots_only_if_its_guest_fails(
     tmp_path: Path, failure: str, words: str

@@ -79,7 +79,7 @@ def tried(file, *names):
 def test_a_death_stalls_a_service_and_two_block_it(tmp_path):
     found = deaths(tmp_path, pool_file(3, top=WEB), roles=("host", "array"))
     [single], [spot] = found.singles, found.weak_spots
-    assert (single.equal, single.cause) == (3, "pool tank briefly stalls the disks of 3 VMs")
+    assert (single.equal, single.cause) == (3, "pool tank briefly stalls disk I/O for 3 VMs")
     assert 23 <= single.effects[0].lost_s <= 30
     assert not single.effects[0].until_repair
     [web] = spot.services

@@ -35,13 +35,11 @@ def test_it_counts_the_failures_that_leave_vms_down_and_names_the_worst(fusion, 
     assert verdict.tag == "skipped"
     for text in (terminal, page.partition("</header>")[0], verdict.get("message")):
         assert "3 of 7 failures leave VMs down" in text
-        assert (
-            "3 VMs are still down: db, web, wiki (no answer from storage san-1, until the" in text
-        )
+        assert "3 VMs are still down: db, web, wiki (storage san-1 not responding, until" in text
     assert (
         "host h3 dies: 1 VM is still down: wiki (no HA, until an operator intervenes)" in terminal
     )
-    assert "host h1 dies (1 more like it): 1 VM returned within 1" in terminal
+    assert "host h1 dies (1 more like it): 1 VM recovered within 1" in terminal
     assert not any(words in terminal + page for words in ("objective ", "a year"))
     document = json.loads((out / "survey.json").read_text("utf-8"))
     assert (document["pairs_tried"], document["services"], document["rates"]) == (0, [], [])
@@ -79,7 +77,7 @@ def test_a_vm_that_its_host_starts_waits_only_for_the_repair(fusion, tmp_path):
 def test_it_exits_with_3_if_not_all_were_tried(fusion, tmp_path):
     result = survey(fusion, written(tmp_path), "--within", "1ms", "--report", str(tmp_path))
     assert result.code == 3
-    assert "No failure was tried" in (tmp_path / "survey.html").read_text("utf-8")
+    assert "No failures were tested" in (tmp_path / "survey.html").read_text("utf-8")
 
 
 @pytest.mark.parametrize("option", [["--verify"], ["--verify", "--compare", "demo"]])
@@ -98,5 +96,5 @@ def test_it_names_the_hosts_that_power_management_may_switch_off(fusion, tmp_pat
     (page,) = out.glob("*.html")
     (document,) = out.glob("*.json")
     for output in (text, page.read_text("utf-8"), document.read_text("utf-8")):
-        assert "No further host of cluster c is assumed to be on standby" in output
+        assert "assumes that no more hosts in cluster c go on standby" in output
         assert "up to 4m longer" in output

@@ -101,7 +101,7 @@ def test_no_room_since_a_vm_with_a_higher_priority_took_it(datacenter: Datacente
 def test_vms_that_replace_each_other_on_one_host(datacenter: Datacenter) -> None:
     found = reason(datacenter, "web", Cause.NO_ROOM, "host h2 dies")
     assert found.sort is Sort.TOGETHER
-    assert found.text == "all VMs of web-* are on host h2; no host with room for web-1"
+    assert found.text == "all VMs in web-* are on host h2; no host has room for web-1"
 
 
 def test_no_rule_is_advised_if_the_other_host_would_lose_its_quorum(datacenter) -> None:
@@ -155,7 +155,7 @@ def test_a_sort_follows_from_cause_and_place(datacenter, failures, cause, sort, 
 
 def test_a_service_is_down_for_the_reason_of_the_one_that_it_needs(datacenter: Datacenter) -> None:
     found = reason(datacenter, "shop", Cause.NO_STORAGE, "array san-1 dies")
-    assert (found.sort, found.text) == (Sort.ARRAY, "needs data: no answer from storage san-1")
+    assert (found.sort, found.text) == (Sort.ARRAY, "needs data: storage san-1 not responding")
 
 
 @pytest.mark.parametrize(
@@ -166,7 +166,7 @@ def test_a_long_wait_before_a_restart_decides_the_sort(datacenter, queued_s, sor
     again = [failover("web-1", "h3", lasts_s=40.0)]
     found = reason(datacenter, "web", causes, "rack r1 loses power", recoveries=again)
     assert found.sort is sort
-    assert found.text.endswith("10s other restarts before web-1, 10s boot of web-1")
+    assert found.text.endswith("10s web-1 queued behind other restarts, 10s booting web-1")
 
 
 @pytest.mark.parametrize(
@@ -206,7 +206,7 @@ def test_no_network_is_blamed_without_evidence(datacenter: Datacenter) -> None:
 def test_no_rack_is_blamed_for_vms_that_wait_for_their_array(datacenter: Datacenter) -> None:
     found = reason(datacenter, "web", Cause.NO_STORAGE, "rack r1 loses power", "array san-1 dies")
     assert found.sort is Sort.ONE_ARRAY
-    assert found.text.startswith("all VMs of web-* are on array san-1;")
+    assert found.text.startswith("all VMs in web-* are on array san-1;")
 
 
 @pytest.mark.parametrize(

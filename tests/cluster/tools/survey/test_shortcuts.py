@@ -279,7 +279,7 @@ def catch_a_difference(datacenter: Datacenter) -> None:
         ("rack r2 loses power", True)
     ]
     assert (result.refuted_runs, result.quick_runs) == (2, 0)
-    assert "An exact run confirmed each weak spot." in extent(result)
+    assert "Each weak spot was confirmed by an exact run." in extent(result)
 
 
 @pytest.mark.parametrize(

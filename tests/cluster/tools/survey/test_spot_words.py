@@ -14,7 +14,7 @@ from cluster.tools.survey.terminal.text import lines
 from fusion.health.vm_fates.fates import FateKind, VmFate
 from tests.cluster.tools.survey.results import effect, result, spot
 
-RACK = "all hosts of cluster main are in rack r1"
+RACK = "all hosts in cluster main are in rack r1"
 POOL = "pool tank blocked (h1, h2 are missing; there is no spare host for a rebuild)"
 
 
@@ -34,8 +34,8 @@ def test_shared_and_similar_clauses_are_said_once() -> None:
         mail=f"{POOL}; no HA for imap",
     )
     assert reasons(replace(found, vms=down("imap")), 5) == [
-        f"host h1 down, similarly for h2; {RACK}",
-        f"no HA for wiki, similarly for imap; {POOL}",
+        f"host h1 down, likewise for h2; {RACK}",
+        f"no HA for wiki, likewise for imap; {POOL}",
     ]
 
 
@@ -48,18 +48,20 @@ def test_shared_and_similar_clauses_are_said_once() -> None:
 )
 def test_many_similar_clauses_are_counted(vms: str, whom: str) -> None:
     found = breaking(**{f"{vm}-vm": f"no HA for {vm}-vm" for vm in vms})
-    assert reasons(found, 5) == [f"no HA for a-vm, similarly for {whom}"]
+    assert reasons(found, 5) == [f"no HA for a-vm, likewise for {whom}"]
 
 
 def test_times_count_only_outside_breakdowns() -> None:
     found = breaking(
-        web="29s fencing of h1, 1m10s boot of web; a repair after 3m also needs a reboot",
-        db="28s fencing of h2, 10s boot of db; a repair after 30s also needs a reboot",
+        web="29s fencing of h1, 1m10s booting web; a reboot is also needed if the repair takes "
+        "over 3m",
+        db="28s fencing of h2, 10s booting db; a reboot is also needed if the repair takes over "
+        "30s",
     )
     assert reasons(found, 2) == [
-        "29s fencing of h1, 1m10s boot of web, similarly for db; a repair after 3m also needs a "
-        "reboot",
-        "a repair after 30s also needs a reboot",
+        "29s fencing of h1, 1m10s booting web, likewise for db; a reboot is also needed if the "
+        "repair takes over 3m",
+        "a reboot is also needed if the repair takes over 30s",
     ]
     assert reasons(found, 1)[1:] == ["and 1 other reason"]
 
@@ -74,7 +76,7 @@ def test_times_count_only_outside_breakdowns() -> None:
 def test_many_durations_are_one(times_s: tuple[int, ...], expected: list[str]) -> None:
     effects = (effect("db"), *(Effect(f"vm-{each}", each, False) for each in times_s))
     found = outages(replace(spot(1, []), services=effects), 5)
-    assert found == ["db down until the repair", *expected]
+    assert found == ["db down until repaired", *expected]
 
 
 @pytest.mark.parametrize("basis", [Basis.FILE, Basis.VMS])
@@ -82,7 +84,7 @@ def test_vms_are_counted_unless_they_are_the_services(basis: Basis) -> None:
     found = breaking(db="no HA for db")
     assert other_vms(replace(found, vms=down("db")), basis) == ""
     with_wiki = replace(found, vms=down("db", "wiki"))
-    assert other_vms(with_wiki, basis) == "in all, 2 VMs are still down"
+    assert other_vms(with_wiki, basis) == "in total, 2 VMs are still down"
 
 
 @pytest.mark.parametrize("basis", [Basis.FILE, Basis.VMS])

@@ -49,7 +49,7 @@ def find_and_repeat_the_weak_spot(tmp_path: Path) -> None:
     [data] = found["rack r2 loses power"]["services"]
     assert data["name"] == "data"
     assert data["until_repair"]
-    assert data["why"].startswith("all VMs of db-* are in rack r2; no host with room for db-")
+    assert data["why"].startswith("all VMs in db-* are in rack r2; no host has room for db-")
     assert {service["name"]: service["verdict"] for service in document["services"]} == {
         "web": "met",
         "data": "missed",

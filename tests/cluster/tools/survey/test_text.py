@@ -43,7 +43,7 @@ def test_many_failures_of_one_kind_hide_no_other_kind() -> None:
     last = replace(found.singles[-1], failure="host cna-0049 hangs")
     text = printed(replace(found, singles=(*found.singles, last), services_from=Basis.VMS))
     assert text[20].startswith("  - host cna-0049 hangs")
-    assert text[21] == "  and 31 more with an effect; --report has all"
+    assert text[21] == "  and 31 more with an effect; --report lists all"
 
 
 def test_weak_spots_are_numbered_in_the_order_in_which_they_are_shown() -> None:
@@ -59,7 +59,7 @@ def test_weak_spots_are_numbered_in_the_order_in_which_they_are_shown() -> None:
         ([Verdict.MISSED, Verdict.MET], "s-0 will miss its objective"),
         ([Verdict.MISSED, Verdict.MISSED, Verdict.MET], "s-0 and s-1 will miss their objectives"),
         ([Verdict.MISSED] * 3 + [Verdict.MET], "3 of 4 services will miss their objectives"),
-        ([Verdict.UNKNOWN, Verdict.UNKNOWN], "Not every failure was tried"),
+        ([Verdict.UNKNOWN, Verdict.UNKNOWN], "Not every failure was tested"),
         ([Verdict.UNCERTAIN, Verdict.MET], "s-0 may miss its objective"),
     ],
 )

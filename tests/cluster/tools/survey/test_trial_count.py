@@ -110,7 +110,7 @@ def test_a_large_estate_is_told_what_joins_its_clusters() -> None:
     separate = handwritten()
     assert joined_sentence(separate) == ""
     assert joined_sentence(replace(separate, hosts_per_actor=len(separate.hosts))) == (
-        "up to 2 clusters have to be simulated together, which takes longer; they are joined by "
+        "up to 2 clusters have to be simulated together, which takes longer; they are linked by "
         "shared processes (hosts_per_process)"
     )
 

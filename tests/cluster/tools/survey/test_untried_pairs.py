@@ -127,9 +127,9 @@ def test_pairs_that_can_lose_volumes_have_no_bound(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("most_s", "pairs", "words"),
     [
-        (601.0, 0, "Pairs were not tried: they could add at most 11 min a year to any service."),
-        (0.0, 1, "1 pair was not tried: it would add nothing to the year"),
-        (None, 2, "2 pairs were not tried: they could lose volumes"),
+        (601.0, 0, "Pairs were not tested: they could add at most 11 min a year to any service."),
+        (0.0, 1, "1 pair was not tested: it wouldn't add to the yearly downtime"),
+        (None, 2, "2 pairs were not tested: they could destroy volumes"),
     ],
 )
 def test_text_and_page_name_the_bound(most_s: float | None, pairs: int, words: str) -> None:
@@ -137,8 +137,8 @@ def test_text_and_page_name_the_bound(most_s: float | None, pairs: int, words: s
     found = replace(result(["shop"]), services=(shop,), pairs=pairs, pairs_planned=bool(pairs))
     for output in (" ".join(text for _, text in lines(found, "")), page(found, "", "", {})):
         assert words in output
-        assert ("untried pairs could add at most 11 min" in output) == bool(most_s)
-    assert "not tried" not in " ".join(extent(result(["shop"])))
+        assert ("untested pairs could add at most 11 min" in output) == bool(most_s)
+    assert "not tested" not in " ".join(extent(result(["shop"])))
 
 
 def test_a_bound_is_rounded_up() -> None:

@@ -22,23 +22,23 @@ PAIRS = 25
 PLANNED = {
     "bank": [
         ("ledger", "rack r1 loses power", "2 of the 3 VMs"),
-        ("payments", "host b2 dies", "all VMs of pay-* are on host b2"),
+        ("payments", "host b2 dies", "all VMs in pay-* are on host b2"),
         ("fraud", "host big dies", "no other host is large enough"),
         ("core", "host a3 dies", "4m boot of core"),
-        ("fraud", "host big is isolated", "with its VMs left running"),
+        ("fraud", "host big is isolated", "its VMs left running"),
     ],
     "clinic": [
         ("images", "host n1 dies", "it needs a GPU t4"),
         ("login", "host n2 dies", "no HA for login"),
-        ("records", "array old dies", "all VMs of records-*"),
-        ("records", "rack r1 loses power", "all VMs of records-*"),
-        ("labs", "uplink n6.eth0 fails", "on the way to labs"),
+        ("records", "array old dies", "all VMs in records-*"),
+        ("records", "rack r1 loses power", "all VMs in records-*"),
+        ("labs", "uplink n6.eth0 fails", "affecting labs"),
     ],
     "factory": [
         ("scada", "host h1 dies", "it needs field"),
         ("gate", "dies", "(clusters.ha)"),
-        ("erp", "host h5 dies", "other restarts before"),
-        ("shop", "", "has other switches or uplinks"),
+        ("erp", "host h5 dies", "queued behind other restarts"),
+        ("shop", "", "has different switches or uplinks"),
         ("mes", "host h4 dies", "rule licensed"),
     ],
 }
