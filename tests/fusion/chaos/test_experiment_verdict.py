@@ -243,7 +243,7 @@ def test_a_fault_that_missed_one_of_its_targets_teaches_nothing_for_sure() -> No
         experiment(hypothesis(When.EDGE)), CONTROL, replace(a_run("11111111111"), faults=(part,))
     )
     assert verdict.judgement is Judgement.INCONCLUSIVE
-    assert verdict.why == "The fault plug had no visible effect at web-02: it is off."
+    assert verdict.why == "The fault plug had no visible effect on web-02: it is off."
 
 
 def test_what_was_ended_early_is_aborted() -> None:

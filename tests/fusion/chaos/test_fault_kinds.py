@@ -65,12 +65,12 @@ def test_examples_are_valid_by_hand(kind: FaultKind) -> None:
 def test_an_option_of_another_kind_is_refused(kind: FaultKind) -> None:
     names = {key.name for each in FaultKind for key in each.spec.keys}
     for name in names - {key.name for key in kind.spec.keys}:
-        with pytest.raises(InvalidInput, match=f"^{kind} has no --{name}; "):
+        with pytest.raises(InvalidInput, match=f"^{kind} doesn't accept --{name}; "):
             parameters(kind, {name: "1"})
 
 
 def test_a_required_option_that_is_missing_has_an_example() -> None:
-    with pytest.raises(InvalidInput, match=r"^flapping: write --up, for example --up 5s$"):
+    with pytest.raises(InvalidInput, match="^flapping needs --up; for example, --up 5s$"):
         parameters(FaultKind.FLAPPING, {"down": "2s"})
     with pytest.raises(InvalidInput, match=r"^--down: 'often' is not a duration"):
         parameters(FaultKind.FLAPPING, {"down": "often", "up": "1s"})

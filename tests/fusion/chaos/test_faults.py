@@ -443,7 +443,7 @@ def test_a_schedule_is_the_same_after_it_was_written_and_read() -> None:
         (
             FaultKind.GUEST_MEMORY_HOG,
             MemoryHog(rate_bytes_s=5e8),
-            "guest_memory_hog of x (rate_bytes_s 5e+08), from 1 s for 5 s",
+            "guest_memory_hog on x (rate_bytes_s 5e+08), from 1 s for 5 s",
         ),
         (FaultKind.ARRAY_HANG, None, "array_hang on x, from 1 s for 5 s"),
     ],

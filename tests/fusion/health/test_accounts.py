@@ -141,7 +141,7 @@ def test_an_open_outage_has_an_end_unless_any_wait_lacks_a_timer():
 
     assert lines(fencing) == [
         "down: shop for 50s, portal for 50s",
-        "now: fencing of h1 (storage.lease), about 1m15s more",
+        "now: fencing of h1 (storage.lease), about 1m15s left",
         "then: booting db, 1m, if a host has room",
     ]
     assert lines(fencing, wait("pool-blocked", 160))[1:] == [

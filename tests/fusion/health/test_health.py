@@ -25,7 +25,7 @@ TAKEOVER = ActiveAlarm("vrm.takeover", "minor", "", "the standby has taken over"
             Level.OUTAGE,
             "Site a has lost power",
         ),
-        (Observations(services={"a": "unknown"}), Level.UNKNOWN, "a is not measured"),
+        (Observations(services={"a": "unknown"}), Level.UNKNOWN, "a is not being measured"),
         (
             Observations(hosts_down=dict.fromkeys("abc", HostTrouble.DEAD)),
             Level.DEGRADED,

@@ -134,7 +134,7 @@ def test_reports_name_the_clusters_and_repeat_the_same_part(tmp_path):
     file = write_estate_experiment(tmp_path, {"vms": [*VMS, vm("erp", "c", boot="15s")]})
     folder = tmp_path / "report"
     result = chaos("run", file, "--report", folder)
-    line = "simulated: only a; left out 2 unaffected clusters (b, c); --exact simulates all"
+    line = "simulated: only a; skipped 2 unaffected clusters (b, c); --exact simulates all"
     assert line in " ".join(result.out.split())
     page = (folder / "report.html").read_text(encoding="utf-8")
     assert "Counts, totals and charts cover only a. Not simulated: b, c." in page

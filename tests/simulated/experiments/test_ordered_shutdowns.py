@@ -141,7 +141,7 @@ def test_reboots_at_one_time_are_named_with_the_advice_to_take_turns(tmp_path):
     experiment = loaded(tmp_path, "vm reboot db-*", pair, services, expectations=limit)
     evidence = carry_out(experiment)
     text = " ".join(lines_of(evidence, experiment.datacenter))
-    assert "shutdown of db-1 by order (vms.shutdown; vm reboot db-1 at 2s)" in text
+    assert "requested shutdown of db-1 (vms.shutdown; vm reboot db-1 at 2s)" in text
     assert "in turn" in advice_for(evidence, experiment.datacenter)[1]
 
 

@@ -90,7 +90,7 @@ def test_a_guest_that_its_setting_has_stopped_is_still_down(tmp_path):
     evidence = simulate(
         tmp_path, db_with(on_guest_fault="stop"), [fault("guest_crash", 2, "db")], 9
     )
-    assert evidence.verdict.why == "1 VM is still down: db (failed guest)."
+    assert evidence.verdict.why == "1 VM is still down: db (guest failure)."
 
 
 def test_downtime_is_of_services_or_else_of_vms_and_says_which(tmp_path):

@@ -211,11 +211,11 @@ def test_faults_to_come_are_left_out() -> None:
             "the duration must be greater than 0, not 0s; for example, 60s",
         ),
         ("guest_crash db-01 for 5s", "guest_crash has no duration; remove 'for 5s'"),
-        ("slow_host cna-01 for 5s", "write percent, for example percent"),
-        ("slow_host cna-01 percent 50 ram=5", "slow_host has no ram; it takes percent"),
+        ("slow_host cna-01 for 5s", "needs percent; for example, percent"),
+        ("slow_host cna-01 percent 50 ram=5", "slow_host doesn't accept ram; it accepts percent"),
         ("slow_link cna-01 direction up latency 1s", "direction: must be one of both, out, in"),
         ("node_loss cna-01 for 5s", "in the simulated world a node is the process"),
-        ("uplink_down eth0 for 5s", "there is none without 'networks' in the datacenter file"),
+        ("uplink_down eth0 for 5s", "there are none without 'networks' in the datacenter file"),
         (
             "set production",
             "needs a cluster and a setting; for example, set default drs.automation=off",
@@ -256,7 +256,7 @@ def test_a_fault_that_several_texts_match_is_left_out_once() -> None:
 
 def test_a_fault_that_has_begun_cannot_be_left_out() -> None:
     scene = replace(SCENE, at_s=100.0)
-    with pytest.raises(FusionError, match=r"host_crash cna-03 began at 20s and 1m20s, and the"):
+    with pytest.raises(FusionError, match="host_crash cna-03 started at 20s and 1m20s, but the"):
         changes_of("without host_crash", scene)
 
 

@@ -39,7 +39,7 @@ def output_of(folder, kind, target, datastore="ds-1", *options, orders=(), **mor
     (folder / "dc.yaml").write_text(json.dumps(datacenter | more))
     (folder / "run.yaml").write_text(json.dumps(experiment))
     output = " ".join(fusion("chaos", "run", str(folder / "run.yaml"), *options)[1].split())
-    assert f"{kind} of {target}" in output
+    assert f"{kind} on {target}" in output
     return output
 
 

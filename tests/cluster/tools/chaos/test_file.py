@@ -212,9 +212,9 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(targets={"rack": "r9"})]},
-            "faults[0].targets: 'r9' is not a rack; there are r1",
+            "faults[0].targets: 'r9' is not a rack; available: r1",
         ),
-        ({"faults": [a_fault(targets={})]}, "faults[0].targets: empty; for example,"),
+        ({"faults": [a_fault(targets={})]}, "faults[0].targets: must not be empty; for example,"),
         (
             {"faults": [{"kind": "guest_hang", "at": "2s"}]},
             "faults[0].targets: missing; for example, targets: {role: vm, count: 1}",
@@ -268,7 +268,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="partition", peers="cna-01")]},
-            "faults[0]: partition has no effect: its targets and peers have no traffic",
+            "faults[0]: partition has no effect: there is no traffic between its targets and peers",
         ),
         (
             {"faults": [a_fault(kind="partition", peers="vrm", planes=["storage", "service"])]},
@@ -317,7 +317,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="bandwidth")]},
-            "faults[0].bandwidth: missing; bandwidth needs it",
+            "faults[0].bandwidth: missing, but required for bandwidth",
         ),
         (
             {"faults": [a_fault(kind="bandwidth", bandwidth=0)]},
@@ -371,7 +371,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="full_datastore", targets={"role": "array"})]},
-            "faults[0].targets.role: this kind cannot target the role array; write datastore",
+            "faults[0].targets.role: this kind cannot target the role array; use datastore",
         ),
         (
             {
@@ -383,7 +383,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="guest_memory_hog", targets="web-01", rate="fast")]},
-            "faults[0].rate: 'fast' is not a number of bytes per second; for example, 30MiB/s",
+            "faults[0].rate: 'fast' is not a number of bytes per second; write for example 30MiB/s",
         ),
         (
             {"faults": [a_fault(kind="reboot")]},
@@ -469,7 +469,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["alarms of web-* == 0"]},
-            "expectations[0]: alarms of web-*: no alarm has that name; there are for example: "
+            "expectations[0]: alarms of web-*: no alarm has that name; available for example: "
             "host.disc",
         ),
         (
@@ -485,11 +485,11 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["rto_s <= soon"]},
-            "expectations[0]: 'soon' is not a valid limit for rto_s; write",
+            "expectations[0]: 'soon' is not a valid limit for rto_s; for example",
         ),
         (
             {"expectations": ["rto_s <= 95%"]},
-            "expectations[0]: '95%' is not a valid limit for rto_s; write",
+            "expectations[0]: '95%' is not a valid limit for rto_s; for example",
         ),
         (
             {"hypotheses": [{"that": "vms_running_share >= 950"}]},

@@ -329,7 +329,7 @@ def test_the_summary_names_the_vms_that_wait_for_a_host(strength, tmp_path):
 @pytest.mark.parametrize(
     ("kind", "targets", "why"),
     [
-        ("host_crash", {"host_of": "db-1"}, "fencing of esx-1.* more; then: booting db-1"),
+        ("host_crash", {"host_of": "db-1"}, "fencing of esx-1.* left; then: booting db-1"),
         ("guest_crash", "db-1", "guest failure on db-1 .vms.on_guest_fault"),
     ],
 )

@@ -30,7 +30,7 @@ def test_a_foreign_fault_leaves_nothing_decided(make, which):
         evidence, **{which: replace(getattr(evidence, which), foreign_faults=(CRASH,))}
     )
     assert evidence.verdict.judgement is Judgement.INCONCLUSIVE
-    assert f"host_crash on h1 at 6s of the {which}" in evidence.verdict.why
+    assert f"host_crash on h1, 6s into the {which}" in evidence.verdict.why
     assert {case.status for case in suite_of(evidence).cases} == {Status.ERROR}
 
 
@@ -48,8 +48,8 @@ def test_each_foreign_fault_is_named_once(is_interrupted, word):
     run = replace(evidence.run, foreign_faults=(REBOOT, CRASH))
     evidence = judged(evidence, run=run, is_interrupted=is_interrupted)
     text = " ".join(" ".join(lines_of(evidence, EMPTY)).split())
-    assert text.count("reboot of h2 (site west) at 12s before the run") == 1
-    assert text.count("host_crash on h1 at 6s of the run") == 1
+    assert text.count("reboot on h2 (site west), 12s before the run") == 1
+    assert text.count("host_crash on h1, 6s into the run") == 1
     document = to_json(evidence)
     assert document["verdict"] == word
     assert [each["kind"] for each in document["run"]["foreign_faults"]] == ["reboot", "host_crash"]

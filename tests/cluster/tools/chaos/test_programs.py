@@ -138,7 +138,7 @@ def test_remarks_name_delays_and_what_was_not_applied() -> None:
     datacenter = load("a-rack-fails-under-etcd").datacenter
     left = tuple(not_applied(datacenter, ["slow_host", "host_crash"], delays_syncs=True))
     late, applied, repeats = ProgramEvidence({}, late_s=0.25, not_applied=left).remarks()
-    assert "250 ms late" in late
+    assert "lagged by up to 250 ms" in late
     assert all(word in applied for word in ("steal", "reads", "O_DSYNC", "survive a power cut"))
     assert "slow_host" in applied
     assert "isn't exactly repeatable" in repeats

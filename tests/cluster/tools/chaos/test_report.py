@@ -130,17 +130,17 @@ class TestThePage:
             "Migrations",
             "Clients",
             "Requests between VMs",
-            "Figures",
+            "Measurements",
         ):
             assert heading in words
         assert "7 others unaffected throughout" in words
         assert "web-01: fencing of cna-03, from 19.7s to 29.7s" in words
         assert "build-02 migrating" not in words
-        assert "a host dies: host crash of cna-03 from 20s for 40s" in words
+        assert "a host dies: host crash on cna-03 at 20s for 40s" in words
         assert "shop-05 got no response for 26.1s, starting at 19.9s" in words
         assert "web-02 to db-01 (sql) got no response for 8.5s, starting at 21s" in words
         assert "web-03 to db-02 (sql) got" not in words
-        assert "build-02 from cna-01 to cna-05: moved, in 9.5s, paused for 210ms" in words
+        assert "build-02 from cna-01 to cna-05: moved after 9.5s, paused for 210ms" in words
 
     def test_tells_why_each_vm_migrated_and_hosts_were_switched(self) -> None:
         words = told(chaos_evidence.balanced())
@@ -172,8 +172,8 @@ class TestThePage:
         ]
         spans = protection_of(pairs, 100.0, 60.0)
         words = told(replace(evidence, run=replace(evidence.run, protection=spans)))
-        assert "db-01 taken over by its standby for 500ms, from 20s" in words
-        assert "db-01 without a standby for 2.5s, from 20.5s" in words
+        assert "db-01 taken over by its standby for 500ms, starting at 20s" in words
+        assert "db-01 without a standby for 2.5s, starting at 20.5s" in words
         assert "1 other protected throughout" in words
         assert "Fault tolerance" not in told(evidence)
 
@@ -194,7 +194,7 @@ class TestThePage:
     def test_shows_200_restarts_and_says_what_it_left_out(self) -> None:
         words = read(written("crowded"))
         assert "200 VMs" in words
-        assert "web-200: boot of web-200, from 29.7s to 1m32s" in words
+        assert "web-200: booting web-200, from 29.7s to 1m32s" in words
         assert "The other 500 are in report.json." in words
         assert "and 90 others" in words
 
@@ -254,7 +254,7 @@ class TestThePage:
         )
         watched = replace(evidence, run=replace(evidence.run, alerts=alerts))
         words = told(watched)
-        assert "until FusionHostDown of cna-03 fired" in words
+        assert "until FusionHostDown fired for cna-03" in words
         assert "No Prometheus watched" not in words
         assert report.to_json(watched)["alerted_after_s"] == 9.0
 

@@ -39,7 +39,7 @@ class TestThePage:
         campaign = chaos_trials.compared()
         words = read(many_page(campaign))
         assert "Comparison: fixed-detector vs phi-detector" in words
-        assert "phi-detector less fixed-detector" in words
+        assert "phi-detector minus fixed-detector" in words
         assert campaign.command in words
         for difference in campaign.differences:
             shown = FigureKey.parsed(difference.key).shown_difference
@@ -76,7 +76,7 @@ class TestThePage:
         found = trials.distributions if ended else ()
         some = replace(trials, judgements=judged, distributions=found)
         words = read(many_page(replace(campaign, trials=(some,), wanted_seeds=200)))
-        assert f"under {ended} of 200 seeds, interrupted" in words
+        assert f"with {ended} of 200 seeds, interrupted" in words
         assert f"Interrupted after {ended} of 200 seeds." in words
         assert "nterrupted" not in read(many_page(replace(campaign, wanted_seeds=200)))
 

@@ -225,7 +225,7 @@ def test_a_standby_vrm_is_advised_where_one_can_be_added(datacenter, keys, is_ad
 
 def test_switches_that_the_file_does_not_name_are_assumptions(datacenter) -> None:
     assumed = " ".join(assumptions_of(datacenter, Basis.FILE, (), ()))
-    assert "switch core connects them; networks.physical_switches" in assumed
+    assert "switch core connects them; set networks.physical_switches" in assumed
     without = assumptions_of(replace(datacenter, network=None), Basis.FILE, (), ())
     assert "switch" not in " ".join(without)
 

@@ -24,7 +24,7 @@ PLANNED = {
         ("ledger", "rack r1 loses power", "2 of the 3 VMs"),
         ("payments", "host b2 dies", "all VMs in pay-* are on host b2"),
         ("fraud", "host big dies", "no other host is large enough"),
-        ("core", "host a3 dies", "4m boot of core"),
+        ("core", "host a3 dies", "4m booting core"),
         ("fraud", "host big is isolated", "its VMs left running"),
     ],
     "clinic": [
