@@ -51,7 +51,7 @@ def test_who_is_barred_is_not_drawn() -> None:
     for seed in range(10):
         assert selected(Selector(role="host", count=2), seed, barred) == ["cna-07", "cna-08"]
     with pytest.raises(
-        NotFound, match="fewer than the 3 .*: cna-01, .* already have a conflicting fault"
+        NotFound, match=r"fewer than the 3 .*: cna-01, .* already have a conflicting fault"
     ):
         selected(Selector(role="host", count=3), barred=barred)
 

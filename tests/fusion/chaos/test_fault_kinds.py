@@ -70,7 +70,7 @@ def test_an_option_of_another_kind_is_refused(kind: FaultKind) -> None:
 
 
 def test_a_required_option_that_is_missing_has_an_example() -> None:
-    with pytest.raises(InvalidInput, match="^flapping needs --up; for example, --up 5s$"):
+    with pytest.raises(InvalidInput, match=r"^flapping needs --up; for example, --up 5s$"):
         parameters(FaultKind.FLAPPING, {"down": "2s"})
     with pytest.raises(InvalidInput, match=r"^--down: 'often' is not a duration"):
         parameters(FaultKind.FLAPPING, {"down": "often", "up": "1s"})

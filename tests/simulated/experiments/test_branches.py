@@ -232,7 +232,7 @@ def test_a_run_that_ends_before_the_branch_is_refused(tmp_path: Path) -> None:
     manifest = recorded(tmp_path)
     failing = replace(manifest.request, changes=(LeftOutFault(5.0, CRASH),))
     with (
-        pytest.raises(Refused, match="ends at 5 s, before the branch: .*host_crash on cna-02"),
+        pytest.raises(Refused, match=r"ends at 5 s, before the branch: .*host_crash on cna-02"),
         repeated(replace(manifest, request=failing, digests={}), 20.0),
     ):
         raise AssertionError("there is a branch")

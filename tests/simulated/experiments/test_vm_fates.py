@@ -103,7 +103,7 @@ def test_downtime_is_of_services_or_else_of_vms_and_says_which(tmp_path):
     assert outcomes["downtime_s"] == outcomes["downtime_s@erp"] == outcomes["service_lost_s"]
     assert outcomes["downtime_s@d*"] == pytest.approx(outcomes["rto_s"], abs=0.001)
     assert [it.judgement for it in findings] == ["pass", "pass", "pass", "fail", "inconclusive"]
-    words = ("for service erp", "s (expected", "for VM db", "VM wiki-1 was still down", "meant")
+    words = ("for service erp", "s (expected", "for VM db", "VM wiki-1 was still down", "supposed")
     assert all(word in it.sentence for word, it in zip(words, findings, strict=True))
 
 

@@ -97,4 +97,4 @@ def test_it_names_the_hosts_that_power_management_may_switch_off(fusion, tmp_pat
     (document,) = out.glob("*.json")
     for output in (text, page.read_text("utf-8"), document.read_text("utf-8")):
         assert "assumes that no more hosts in cluster c go on standby" in output
-        assert "up to 4m longer" in output
+        assert "to boot, which takes up to 4m" in output
