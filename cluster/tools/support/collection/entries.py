@@ -6,7 +6,7 @@ import re
 from enum import Enum
 from typing import NamedTuple
 
-_OWN_CLOCK = re.compile(r" \(at [\d.]+ s of its clock\)")
+_OWN_CLOCK = re.compile(r" \(at [\d.]+ s [^()]*clock\)")
 
 
 class Topic(Enum):
