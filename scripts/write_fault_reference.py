@@ -91,7 +91,7 @@ uplink has several faults, the worst one applies.
 `closed_port`, `wrong_vlan` and `blocked_clients` are errors in the VRM's configuration. They are
 injected and healed only while the VRM is up, and move with their VMs from host to host. Your own
 port settings are kept. An incorrect rule in a
-[host firewall](../features/network.md#firewalls-of-hosts) isolates the host, as `partition` does.
+[host firewall](../features/network.md#host-firewalls) isolates the host, as `partition` does.
 """,
     "Site faults": """\
 `site_partition` needs a [second site](../features/sites.md). With one site, `site_loss` is a

@@ -54,7 +54,7 @@ _USUAL = {
 #: Without ``when``, a hypothesis is not checked during the faults.
 _ALWAYS = "use hypotheses: [{{that: {}, when: continuous}}]".format
 
-_EXPLAINED = "see 'fusion docs experiment-file#figures' for all measurements"
+_EXPLAINED = "see 'fusion docs experiment-file#measurements' for all measurements"
 
 #: Advice on other names, by a part of them. A figure that is spelt alike would mean something else.
 _TOPICS = {

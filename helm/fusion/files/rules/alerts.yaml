@@ -15,8 +15,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Host {{ $labels.host }} is dead or cut off
-      description: It sends no heartbeats to the VRM, or is cut off. 'fusion status' says what its VMs
-        wait for, and until when.
+      description: The VRM is not receiving its heartbeats. 'fusion status' shows what its VMs are waiting
+        for, and for how long.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
@@ -36,9 +36,9 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Host {{ $labels.host }} has no quorum
-      description: It reaches at most half of the votes of cluster {{ $labels.cluster }}, and takes no
-        VMs. If it has VMs with HA, its watchdog resets it. Repair the management network, or switch more
-        hosts on.
+      description: It can't reach a majority of the votes in cluster {{ $labels.cluster }}, so it doesn't
+        accept VMs. If it has HA VMs, its watchdog will reset it. Repair the management network, or power
+        on more hosts.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
@@ -54,8 +54,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Host {{ $labels.host }} was reset by its watchdog
-      description: It had no quorum, or hung, and has lost all its VMs. Those with HA restart on hosts
-        with the quorum once their leases have ended.
+      description: It lost quorum or hung, and all its VMs were stopped. HA VMs will restart on hosts
+        that have quorum once their leases expire.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
@@ -74,10 +74,10 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Heartbeats of {{ $labels.host }} are late
-      description: 'The last heartbeat is {{ $value | humanizeDuration }} old on average, with an interval
-        of @heartbeat@ s: the host or its management network is overloaded. After @misses@ missed heartbeats,
-        the host counts as silent.'
+      summary: Heartbeats from {{ $labels.host }} are late
+      description: The last heartbeat is {{ $value | humanizeDuration }} old on average, but the interval
+        is @heartbeat@ s. The host or its management network is overloaded. After @misses@ missed heartbeats,
+        the host is marked as not responding.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
@@ -95,8 +95,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Cluster {{ $labels.cluster }} would not survive the loss of one of its hosts
-      description: 'HA could not restart all VMs that have HA: the other hosts lack the room, the quorum
-        or their disks, or a rule forbids it.'
+      description: 'HA could not restart all HA VMs: the remaining hosts wouldn''t have the capacity,
+        the quorum or the VMs'' disks, or a rule forbids it.'
       role: symptom
       dashboard_url: '@grafana@/d/fusion-datacenter@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=47'
@@ -112,10 +112,10 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Host {{ $labels.host }} swaps memory of its VMs out
-      description: 'The VMs need more memory than the host has, and wait for pages to be swapped in: see
-        ''fusion host memory {{ $labels.host }}''. Migrate some VMs, or lower the overcommit ratio of
-        the cluster.'
+      summary: Host {{ $labels.host }} is swapping VM memory
+      description: The VMs need more memory than the host has, and are waiting for pages to be swapped
+        in; see 'fusion host memory {{ $labels.host }}'. Migrate some VMs, or lower the cluster's overcommit
+        ratio.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
@@ -132,8 +132,8 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Realtime VMs wait for a CPU on {{ $labels.host }}
-      description: A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM demands more than
+      summary: Realtime VMs on {{ $labels.host }} are waiting for a CPU
+      description: A vCPU waits {{ $value | humanizeDuration }} after waking. Its VM demands more than
         its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
@@ -153,8 +153,8 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: The VRM of {{ $labels.datacenter }} does not respond to scrapes
-      description: No VM is placed, migrated or restarted until the VRM is back.
+      summary: The VRM in {{ $labels.datacenter }} is not responding to scrapes
+      description: VMs can't be placed, migrated or restarted until the VRM is back.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
@@ -171,9 +171,9 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: Management of {{ $labels.datacenter }} is down
-      description: Changes are refused, and DRS and schedules stop. 'fusion alarm list' has the reason,
-        and says whether HA waits.
+      summary: Management is down in {{ $labels.datacenter }}
+      description: Changes are refused, and DRS and schedules are suspended. 'fusion alarm list' shows
+        the reason, and whether HA is also on hold.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
@@ -190,8 +190,8 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: The VRM of {{ $labels.datacenter }} has restarted
-      description: It resumes operations from its store; its logs have the reason for the restart.
+      summary: The VRM in {{ $labels.datacenter }} has restarted
+      description: It is resuming operations from its store. Check its logs for the reason for the restart.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=21'
@@ -208,8 +208,8 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: '{{ $labels.process }} does not respond to scrapes'
-      description: The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.
+      summary: '{{ $labels.process }} is not responding to scrapes'
+      description: The process (role {{ $labels.role }}) is dead, hung, or cut off from Prometheus.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
@@ -226,8 +226,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.pair }} has no standby'
-      description: Only the active node has the current data, so it must not be lost. The other node is
-        dead, cut off or too slow; it rejoins automatically when it recovers.
+      description: Only the active node has the current data, so there is no redundancy. The other node
+        is dead, cut off or too slow; it will rejoin automatically when it recovers.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=23'
@@ -243,9 +243,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: '{{ $labels.pair }} does not reach the witness'
-      description: 'Roles cannot change: the standby cannot take over, and the active node stops if it
-        loses the standby. Check the arbiter, and the management network.'
+      summary: '{{ $labels.pair }} can''t reach the witness'
+      description: 'Roles cannot change: the standby cannot take over, and the active node will stop if
+        it loses the standby. Check the witness (arbiter) and the management network.'
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=24'
@@ -261,9 +261,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}
-      description: Answers wait for the standby. The active node continues alone after half a lease of
-        the pair, unless it cannot reach the witness either.
+      summary: The {{ $labels.pair }} standby is lagging by {{ $value | humanizeDuration }}
+      description: Responses are waiting for the standby. After half of the pair's lease, the active node
+        continues alone, unless it can't reach the witness either.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=25'
@@ -277,9 +277,8 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: The standby of {{ $labels.pair }} has taken over
-      description: The previously active node stopped responding. Nothing that it had acknowledged is
-        lost.
+      summary: The {{ $labels.pair }} standby has taken over
+      description: The previously active node stopped responding. No acknowledged data was lost.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=26'
@@ -298,8 +297,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.node }} cannot write to its disk'
-      description: It can be neither active nor the standby. Free space on its machine; the node then
-        rejoins automatically.
+      description: It can't act as the active node or the standby. Free up space on its machine, and the
+        node will rejoin automatically.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=27'
@@ -315,8 +314,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: The last copy of group {{ $labels.group }} is older than its interval
-      description: The loss of its site would cost more data than the interval promises. The other site
-        does not respond, or the link is too slow for what the VMs write.
+      description: If its site failed now, you would lose more data than the interval allows. The other
+        site is not responding, or the site link can't keep up with the VMs' writes.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=28'
@@ -331,9 +330,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: The site {{ $labels.site }} does not answer
-      description: It is lost, or the link to it is cut. No group fails over until an operator requests
-        that.
+      summary: Site {{ $labels.site }} is not responding
+      description: The site is lost, or the site link is down. No group fails over until an operator requests
+        it.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
@@ -349,9 +348,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: The other site has taken group {{ $labels.group }} over
-      description: It took over while this site did not respond, and lacks the data that the VMs wrote
-        here after their last copy.
+      summary: The other site has taken over group {{ $labels.group }}
+      description: It took over while this site was not responding, so it doesn't have the data that the
+        VMs wrote here after the last copy.
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=30'
@@ -365,8 +364,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.vm_name }} was restarted on {{ $labels.host }}'
-      description: High availability restarted it after its loss ({{ $labels.cause }}). See 'fusion client
-        list' for the effect on clients.
+      description: HA restarted it after a failure ({{ $labels.cause }}). See 'fusion client list' for
+        the effect on clients.
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
         $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
@@ -388,9 +387,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})
-      description: '{{ $labels.host }} does not restart it. Reboot the VM. For a hang or a crash, you
-        can also change its response: ''fusion vm set {{ $labels.vm_name }} --on-guest-fault restart''.'
+      summary: The guest OS on {{ $labels.vm_name }} is not working ({{ $labels.fault }})
+      description: '{{ $labels.host }} won''t restart it. Reboot the VM. To have it restarted automatically
+        after a hang or a crash, run ''fusion vm set {{ $labels.vm_name }} --on-guest-fault restart''.'
       role: cause
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
@@ -408,9 +407,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: The migration of {{ $labels.vm_name }} does not converge
-      description: Its guest writes memory as fast as {{ $labels.source }} sends it, although it is slowed
-        down as far as its cluster allows. Cancel it, or retry at lower load.
+      summary: The migration of {{ $labels.vm_name }} is not converging
+      description: The guest is dirtying memory as fast as {{ $labels.source }} can send it, even at the
+        maximum throttle its cluster allows. Cancel the migration, or retry at a lower load.
       role: cause
       dashboard_url: '@grafana@/d/fusion-migrations@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=34'
@@ -427,8 +426,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.vm_name }} has no standby'
-      description: If its host dies, the VM loses its memory state. No suitable host has room, or the
-        copy is not complete; 'fusion ft list' has the reason.
+      description: If its host dies, the VM will lose its memory state. No suitable host has room, or
+        the copy is not complete. Run 'fusion ft list' for the reason.
       role: symptom
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
@@ -445,9 +444,10 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Checkpoints of {{ $labels.vm_name }} are taken less often than configured
-      description: 'One every {{ $value | humanizeDuration }}: its guest writes memory faster than the
-        migration network carries, so its answers are late. Allow a longer interval, or end its protection.'
+      summary: FT checkpoints for {{ $labels.vm_name }} are less frequent than configured
+      description: The actual interval is {{ $value | humanizeDuration }}. The guest is dirtying memory
+        faster than the migration network can carry it, so responses are delayed. Allow a longer interval,
+        or turn off FT for the VM.
       role: cause
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
@@ -464,9 +464,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: VMs are overdue to {{ $labels.action }} by their plans
-      description: Their hosts or arrays do not respond, or no host has room. The events 'vm.hibernation-plan'
-        name a VM and its reason.
+      summary: VMs are overdue to {{ $labels.action }} as scheduled
+      description: Their hosts or arrays are not responding, or no host has room. See the 'vm.hibernation-plan'
+        events for an affected VM and the reason.
       role: symptom
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=42'
@@ -490,10 +490,10 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Service {{ $labels.service }} is down
-      description: 'Some or all of its users get no answers.{{ range printf "scalar(max(fusion_time_seconds{datacenter=%q}))
+      description: 'Some or all of its users are getting no response.{{ range printf "scalar(max(fusion_time_seconds{datacenter=%q}))
         - fusion_outage_began_seconds{datacenter=%q,kind=''service'',name=%q}" $labels.datacenter $labels.datacenter
         $labels.service | query }} Down for {{ .Value | humanizeDuration }}; now: {{ .Labels.wait }}.{{
-        end }} ''fusion status'' names the VMs that do not answer.'
+        end }} ''fusion status'' lists the VMs that are not responding.'
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="service",name=%q}`
         $labels.service | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
@@ -515,10 +515,10 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.vm_name }} is down'
-      description: 'It should run, and does not work.{{ range printf "scalar(max(fusion_time_seconds{datacenter=%q}))
+      description: 'It should be running, but isn''t working.{{ range printf "scalar(max(fusion_time_seconds{datacenter=%q}))
         - fusion_outage_began_seconds{datacenter=%q,kind=''vm'',name=%q}" $labels.datacenter $labels.datacenter
         $labels.vm_name | query }} Down for {{ .Value | humanizeDuration }}; now: {{ .Labels.wait }}.{{
-        end }} ''fusion status'' says when it is expected back.'
+        end }} ''fusion status'' shows when it is expected back.'
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
         $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
@@ -543,9 +543,9 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: Clients of {{ $labels.vm }} get no answer
-      description: 'They had answers before. If the VM runs, check its guest, its storage and its network:
-        ''fusion net trace client {{ $labels.vm }} --port N''.'
+      summary: '{{ $labels.vm }} is not responding to clients'
+      description: 'It was responding before. If the VM is running, check its guest, its storage and its
+        network: ''fusion net trace client {{ $labels.vm }} --port N''.'
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
         $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
@@ -567,9 +567,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Clients of {{ $labels.vm }} have never had an answer
-      description: 'They cannot show an outage. Check the way to the VM: ''fusion net trace client {{
-        $labels.vm }} --port N''.'
+      summary: '{{ $labels.vm }} has never responded to its clients'
+      description: 'Its clients can''t detect an outage until it does. Check the network path to the VM:
+        ''fusion net trace client {{ $labels.vm }} --port N''.'
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
         $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
@@ -591,9 +591,9 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: Probe {{ $labels.probe }} fails
-      description: The real programs that it calls do not answer as expected. 'fusion status' shows their
-        states.
+      summary: Probe {{ $labels.probe }} is failing
+      description: The real programs that it calls are not responding as expected. 'fusion status' shows
+        their states.
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
         $labels.probe | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
@@ -615,9 +615,9 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: All VMs of @datacenter@ are down
-      description: 'No host, array or VRM responds to scrapes: the site has no power, or is cut off from
-        Prometheus.'
+      summary: All VMs in @datacenter@ are down
+      description: 'No host, array or VRM is responding to scrapes: the site has lost power, or is cut
+        off from Prometheus.'
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
@@ -653,7 +653,7 @@ groups:
     annotations:
       summary: Datastore {{ $labels.datastore }} on {{ $labels.array }} is {{ $value | humanizePercentage
         }} full
-      description: 'Writes of guests are about to fail: thin volumes can no longer grow.'
+      description: Guest writes are about to fail, because thin volumes can no longer grow.
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
@@ -676,9 +676,9 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: Datastore {{ $labels.datastore }} has volumes that wait or are lost
-      description: Hosts with its disks are missing. 'fusion datastore list' names them, and says whether
-        a rebuild will help.
+      summary: Datastore {{ $labels.datastore }} has blocked or lost volumes
+      description: Some hosts that hold its disks are missing. 'fusion datastore list' shows which ones,
+        and whether a rebuild will help.
       role: symptom
       cause: '{{ range $place, $it := printf `fusion_datastore_missing_host{datacenter="@datacenter@",datastore=%q}`
         $labels.datastore | query }}{{ if $place }}, {{ else }}missing host {{ end }}{{ $it.Labels.host
@@ -704,8 +704,8 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Pool {{ $labels.datastore }} lacks the copies of a host
-      description: A further failure can block its VMs. 'fusion datastore list' shows the rebuild.
+      summary: Pool {{ $labels.datastore }} is missing a host's copies
+      description: Another failure could block its VMs. 'fusion datastore list' shows the rebuild progress.
       role: symptom
       cause: '{{ range $place, $it := printf `fusion_datastore_missing_host{datacenter="@datacenter@",datastore=%q}`
         $labels.datastore | query }}{{ if $place }}, {{ else }}missing host {{ end }}{{ $it.Labels.host
@@ -725,8 +725,9 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Array {{ $labels.array }} is overloaded
-      description: Guests get {{ $value | humanizePercentage }} of the IOPS that they demand, and boot
-        and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another array.
+      description: Guests are getting {{ $value | humanizePercentage }} of the IOPS they demand, so they
+        boot and run more slowly. Start fewer VMs at a time, limit the busiest volumes, or use another
+        array.
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=39'
@@ -747,7 +748,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Guest cluster {{ $labels.guest_cluster }} has no active member
-      description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
+      description: Its clients are getting no response. 'fusion guest-cluster list' shows each member's
+        role.
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
         $labels.guest_cluster | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf
@@ -772,9 +774,9 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: Guest cluster {{ $labels.guest_cluster }} accepts no writes
-      description: Its volume or its datastore is full, or its array does not answer. 'fusion alarm list'
-        has the reason.
+      summary: Guest cluster {{ $labels.guest_cluster }} is not accepting writes
+      description: Its volume or datastore is full, or its array is not responding. Run 'fusion alarm
+        list' for the reason.
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
         $labels.guest_cluster | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf
@@ -850,8 +852,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Storage {{ $labels.array }} is responding slowly to {{ or $labels.host "most hosts" }}
-      description: The link is slow, loses packets, or goes up and down. Disk writes of VMs are delayed
-        as well. Check the storage network.
+      description: The link is slow, losing packets, or flapping. VM disk writes are also delayed. Check
+        the storage network.
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=55'
@@ -862,10 +864,10 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Cluster {{ $labels.cluster }} is unbalanced, and balancing does not help
-      description: 'No move has helped for several plans in a row: VMs are too large or not to be moved,
-        rules forbid it, or moves would cost more than they gain. ''fusion drs show {{ $labels.cluster
-        }}'' has the reason.'
+      summary: Cluster {{ $labels.cluster }} is unbalanced, and DRS can't fix it
+      description: 'DRS has found no useful migration for several plans in a row: the VMs are too large
+        or can''t be moved, rules forbid it, or migrating would cost more than it gains. Run ''fusion
+        drs show {{ $labels.cluster }}'' for the reason.'
       role: symptom
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=40'
@@ -881,9 +883,9 @@ groups:
       severity: info
       datacenter: '@datacenter@'
     annotations:
-      summary: Recommendations for cluster {{ $labels.cluster }} wait for an operator
-      description: Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and
-        apply them with 'fusion drs apply --all'.
+      summary: DRS recommendations for cluster {{ $labels.cluster }} are waiting for approval
+      description: DRS is in manual mode for some or all VMs. Review the recommendations with 'fusion
+        drs recommendations', and apply them with 'fusion drs apply --all'.
       role: notice
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=41'
@@ -898,9 +900,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Uplink {{ $labels.nic }} of {{ $labels.host }} is down
-      description: Its ports use the other uplinks of the host. Without any, its VMs reach only each other.
-        'fusion net trace client VM --port N' shows which VMs are affected.
+      summary: Uplink {{ $labels.nic }} on {{ $labels.host }} is down
+      description: Its ports are using the host's other uplinks. If none are left, the host's VMs can
+        only reach each other. 'fusion net trace client VM --port N' shows whether a VM is affected.
       role: cause
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
@@ -917,9 +919,10 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Uplink {{ $labels.nic }} of {{ $labels.host }} is {{ $value | humanizePercentage }} full
-      description: Its ports share the bandwidth, and slow each other down. 'fusion net top' has the busiest
-        ones; limit them, or migrate VMs.
+      summary: Uplink {{ $labels.nic }} on {{ $labels.host }} is at {{ $value | humanizePercentage }}
+        of its capacity
+      description: Its ports are competing for bandwidth. 'fusion net top' shows the busiest ones; limit
+        them, or migrate VMs.
       role: cause
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
@@ -937,9 +940,9 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Dom0 of {{ $labels.host }} is full
-      description: Switching and I/O need more cores than it has, so both are slow. Migrate busy VMs,
-        or use NICs that need less of it.
+      summary: Dom0 on {{ $labels.host }} is saturated
+      description: Switching and I/O need more cores than Dom0 has, so both are slow. Migrate busy VMs,
+        or use NICs that put less load on Dom0.
       role: cause
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
@@ -958,8 +961,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.host }} has an outdated network configuration'
-      description: It still forwards and filters by revision {{ $value }}. It receives the changes once
-        it reaches the VRM again.
+      description: It is still forwarding and filtering with revision {{ $value }}. It will receive the
+        changes once it reconnects to the VRM.
       role: symptom
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
@@ -972,9 +975,10 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Security rules block requests to {{ $labels.vm_name }}
-      description: '{{ $value | printf "%.0f" }} requests to port {{ $labels.port }} were refused lately.
-        If they should pass, ''fusion net trace client {{ $labels.vm_name }} --port N'' names the rule.'
+      summary: Security rules are blocking requests to {{ $labels.vm_name }}
+      description: '{{ $value | printf "%.0f" }} recent requests to port {{ $labels.port }} were refused.
+        If they should be allowed, ''fusion net trace client {{ $labels.vm_name }} --port N'' shows which
+        rule blocks them.'
       role: cause
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
@@ -1023,8 +1027,8 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Requests to {{ $labels.vm_name }} have recently failed
-      description: Its clients have lost more than 5% of their requests, to short outages or to a poor
+      summary: Requests to {{ $labels.vm_name }} have been failing
+      description: More than 5% of its clients' requests have failed because of short outages or a poor
         link. See 'fusion client list'.
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
@@ -1061,8 +1065,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.vm_name }} is responding slowly'
-      description: '''fusion client list'' has the response times. Check its host''s CPU and memory, its
-        storage, and its network.'
+      description: '''fusion client list'' shows the response times. Check its host''s CPU and memory,
+        its storage, and its network.'
       role: symptom
       cause: '{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
@@ -1087,8 +1091,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: VMs on {{ $labels.host }} are waiting for CPU time
-      description: At least one VM gets much less CPU time than it demands, and its own limit is not the
-        reason. The host is overloaded, or has lost capacity. Migrate VMs to other hosts.
+      description: At least one VM is getting much less CPU time than it demands, and not because of its
+        own limit. The host is overloaded or has lost capacity. Migrate VMs to other hosts.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
@@ -1113,8 +1117,8 @@ groups:
       summary: 'Alarm {{ $labels.alarm }} on {{ or $labels.object $labels.datacenter }}{{ with printf
         `fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=%q,object=%q}` $labels.alarm
         $labels.object | query }}{{ with (first .).Labels.meaning }}: {{ . }}{{ end }}{{ end }}'
-      description: '''fusion alarm list --name {{ $labels.alarm }}'' has the details. The alert ends when
-        the alarm is cleared.'
+      description: Run 'fusion alarm list --name {{ $labels.alarm }}' for details. The alert resolves
+        when the alarm is cleared.
       role: '{{ if match "^(service.degraded|guest-cluster.no-standby|cluster.reserve|vm.copy-failed)$"
         $labels.alarm }}symptom{{ else }}cause{{ end }}'
       dashboard_url: '@grafana@/d/fusion-datacenter@release@?var-datacenter=@datacenter@'
@@ -1127,7 +1131,7 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Experiment {{ $labels.experiment }} is running in {{ $labels.datacenter }}
-      description: It injects faults until it ends; expect alerts about their effects.
+      description: It injects faults until it finishes, so expect related alerts.
       role: notice
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'

@@ -73,7 +73,7 @@ def fault(**keys):
         (fault(kind="storage_path_down"), "partition with planes: storage"),
         ({"expectations": ["all VMs running"]}, "rto_s <= 30s in expectations"),
         ({"expectations": ["no data loss"]}, "expect lost_durable_entries == 0"),
-        ({"expectations": ["all is well"]}, "fusion docs experiment-file#figures"),
+        ({"expectations": ["all is well"]}, "fusion docs experiment-file#measurements"),
         (fault(kind="host_reboot"), "did you mean reboot?"),
         (fault(kind="db_host_crash"), "did you mean host_crash?"),
         (fault(kind="site_failover"), "orders: [{fail_over: GROUP}]"),
