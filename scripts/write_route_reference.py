@@ -14,7 +14,7 @@ PAGE = Path(__file__).parent.parent / "docs" / "reference/rest-routes.md"
 _HEAD = """\
 <!-- Written by scripts/write_route_reference.py from the routes. Do not edit. -->
 
-# Routes of the REST interface
+# REST routes
 
 These are all endpoints of the [REST API](../guides/rest.md), each with the
 [right](../guides/rest.md#users-and-roles) that it requires. That page also says how requests behave

@@ -37,12 +37,12 @@ def health_of(fault: Fault, struck: Collection[str], why: str) -> Health:
         return Health(False, f"{', '.join(missed)} {why}", missed)
     hit = ", ".join(target for target in fault.targets if target in struck)
     but = f", but {', '.join(missed)} {why}" if missed else ""
-    return Health(True, f"{fault.kind} of {hit}{but}", missed)
+    return Health(True, f"{fault.kind} on {hit}{but}", missed)
 
 
 def effect_of(fault: Fault) -> str:
     """Return the text of ``fault``; many peers are shown as their number."""
-    what, parameters = f"{fault.kind} of {', '.join(fault.targets)}", fault.parameters
+    what, parameters = f"{fault.kind} on {', '.join(fault.targets)}", fault.parameters
     if parameters is None:
         return what
     if not isinstance(parameters, LinkFault):

@@ -101,7 +101,7 @@ class MergedFacts:
             cause = fact.cause if fact.state is GuestState.OFF else self._lost
             return replace(status, state=GuestState.OFF, host="", cause=cause)
         if self._hangs and fact.state.executes:
-            return replace(status, state=GuestState.PAUSED, cause="its host hangs")
+            return replace(status, state=GuestState.PAUSED, cause="its host is hung")
         return status
 
     def add(self, source: str, fact: GuestFact) -> None:

@@ -84,7 +84,7 @@ def test_the_report_has_logs_and_output_as_text(evidence: Evidence) -> None:
     text = page(evidence)
     assert "GET /?&lt;script&gt;" in text
     assert r"&lt;b&gt;hello\x1b[2J" in text
-    assert "web is paused, because its host hangs" in text
+    assert "web is paused, because its host is hung" in text
     assert "does not repeat exactly" in text
     assert (evidence.digest, to_json(evidence)["run"]["programs"]["repeats_exactly"]) == ("", False)
 

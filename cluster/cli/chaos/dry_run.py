@@ -113,7 +113,7 @@ def _aim_line(aim: ExpectedTargets) -> str:
         some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
         targets = f"{some_of}{names(aim.candidates)}, chosen by their state at the time"
     peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
-    what = f"{fault.kind} of {targets}{peers}{planes_and_direction(fault)}"
+    what = f"{fault.kind} on {targets}{peers}{planes_and_direction(fault)}"
     return f"at {format_duration(fault.at_s)}{lasting}: {what}"
 
 

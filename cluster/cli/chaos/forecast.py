@@ -58,7 +58,7 @@ def show(found: Forecast) -> None:
     """Print a line for each VM and service."""
     lasts = format_duration(found.fault.lasts_s) if found.fault.lasts_s else "until healed"
     has_duration = found.fault.has_duration
-    label = f"{found.fault.kind} of {', '.join(found.fault.targets)}"
+    label = f"{found.fault.kind} on {', '.join(found.fault.targets)}"
     output.sentence(
         f"{label}{f', {lasts}' if has_duration else ''}, simulated from the current state:"
     )

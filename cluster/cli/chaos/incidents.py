@@ -190,7 +190,7 @@ def _row(report: IncidentReport, now_s: float) -> dict[str, object]:
 
 def _sentence(report: IncidentReport) -> str:
     fault = report.fault
-    label = f"{fault.kind} of {', '.join(fault.targets)}"
+    label = f"{fault.kind} on {', '.join(fault.targets)}"
     match report.step:
         case IncidentStep.BEGAN:
             span = f" for {format_duration(fault.lasts_s)}" if fault.has_duration else ""

@@ -83,7 +83,7 @@ class SimulatedGuestFaults:
         yield
         for vm in fault.targets:
             if vm not in under_way.struck:
-                self._report_missed(f"{fault.kind} of VM {vm}, whose guest was down the whole time")
+                self._report_missed(f"{fault.kind} on VM {vm}, whose guest was down the whole time")
         del self._under_way[name]
         self._check_all()
 

@@ -169,7 +169,7 @@ def _wanted(document: Json) -> Fault:
     values = values_of(document, keys)
     targets = values.pop("targets", None) or [kind.spec.only_target or ""]
     if targets == [""]:
-        raise InvalidInput(f"targets: missing; specify a {_words(kind.spec.targets[0])}")
+        raise InvalidInput(f"targets: missing; specify the {_words(kind.spec.targets[0])}")
     lasts_s = values.pop("lasts", 0.0)
     if "peers" in values:
         values["peers"] = tuple(map(escape, values["peers"]))

@@ -321,7 +321,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Loses power",
                 consequence="its VMs stop immediately",
-                state="without power",
+                state="lost power",
                 event="lost power",
             ),
             effect="a host loses power along with all its VMs, and is powered on again when the "
@@ -341,7 +341,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Hangs",
                 consequence="resumes later with its state intact",
-                state="hangs",
+                state="hung",
                 event="hung",
             ),
             effect="a host hangs, and works through everything queued once the fault is healed",
@@ -499,7 +499,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Has slow links",
                 consequence="every message takes longer",
-                state="has slow links",
+                state="slow links",
             ),
             effect="messages are delayed by `latency`, plus a random delay that averages `jitter`",
             targets=ENDS,
@@ -569,7 +569,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Hangs",
                 consequence="VMs keep running; operators can't make changes until it is back",
-                state="hangs",
+                state="hung",
             ),
             effect="the VRM hangs until the fault is healed",
             details=_VRM_DETAILS,
@@ -618,7 +618,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Hangs",
                 consequence="its VMs cannot write until it resumes",
-                state="hangs",
+                state="hung",
             ),
             effect="a storage array hangs, and works through everything queued once the fault is "
             "healed",
@@ -649,7 +649,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Hangs",
                 consequence="clients get no responses",
-                state="hangs",
+                state="hung",
             ),
             effect="the gateway and all clients hang until the fault is healed",
             targets=(PartyRole.GATEWAY,),
@@ -781,10 +781,10 @@ class FaultKind(StrEnum):
             mechanism=FaultMechanism.PORT,
             words=ConsoleWords(
                 choice="Becomes unreachable",
-                consequence="its port was closed by mistake",
+                consequence="its port was closed by accident",
                 state="port closed",
             ),
-            effect="an operator closes a VM's ports by mistake",
+            effect="an operator accidentally closes a VM's ports",
             targets=(PartyRole.VM,),
             needs_switch=True,
         ),
@@ -847,7 +847,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Hangs",
                 consequence="its host detects this after 30 s",
-                state="hangs",
+                state="hung",
             ),
             effect="a VM's guest hangs",
             details="The host detects the hang after 30 s, and reacts as it does to "
@@ -881,7 +881,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Hangs",
                 consequence="the other VRM node keeps running",
-                state="hangs",
+                state="hung",
             ),
             effect="the active or standby VRM node hangs until the fault is healed",
             targets=(PartyRole.VRM_NODE,),
@@ -913,7 +913,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Loses power",
                 consequence="including all hosts, arrays and the VRM",
-                state="without power",
+                state="lost power",
             ),
             effect="a power cut: the whole site loses power, including its hosts, arrays and VRM",
             details="The site boots with all its data when the fault is healed. If there is only "
@@ -960,7 +960,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Hangs",
                 consequence="the other array node keeps running",
-                state="hangs",
+                state="hung",
             ),
             effect="an array's active or standby node hangs until the fault is healed",
             targets=(PartyRole.ARRAY_NODE,),

@@ -14,4 +14,4 @@ _NAMED = 3
 
 def overfilling(hosts: Sequence[str]) -> str:
     """Return the clause with which studies, surveys and forecasts name overfilled hosts."""
-    return f"restarts overcommit the memory on {format_names(hosts, _NAMED)}"
+    return f"restarts overfill memory on {format_names(hosts, _NAMED)}"

@@ -59,7 +59,7 @@ class GuestFacts:
                 continue
             state, cause = guest.state, guest.cause
             if state.executes and not copy.leased(now_s):  # the host is about to freeze it
-                state, cause = GuestState.PAUSED, "its lease has ended"
+                state, cause = GuestState.PAUSED, "its lease has expired"
             ports = self.switches.messages(guest.number)
             facts.append(
                 GuestFact(

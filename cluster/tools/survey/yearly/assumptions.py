@@ -150,7 +150,7 @@ def _operator(rates: Sequence[FailureRate]) -> str:
 
 
 def _rates(rates: Sequence[FailureRate]) -> Iterator[str]:
-    defaults = "published figures and assumptions"
+    defaults = "published rates and assumptions"
     if own := [f"'{rate.failure}'" for rate in rates if rate.source == THE_FILE]:
         others = f"; the others are {defaults}" if len(own) < len(rates) else ""
         names = format_names(own, _NAMED)
