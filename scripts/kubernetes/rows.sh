@@ -137,7 +137,7 @@ far_fault() { # kind
 }
 seeds() {
     in_cluster sim lab.yaml --for 1m --seeds 6 --ray-address auto --out runs 2>&1 | tee "$WORK/seeds.log" &&
-        grep -q '3 nodes' "$WORK/seeds.log" && [ "$(find "$WORK/runs" -name manifest.json | wc -l)" = 6 ]
+        grep -q '3 Ray nodes' "$WORK/seeds.log" && [ "$(find "$WORK/runs" -name manifest.json | wc -l)" = 6 ]
 }
 
 # Parts
