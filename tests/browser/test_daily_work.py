@@ -33,14 +33,14 @@ def test_a_crashed_host_is_healed(page: Page, live: LiveDatacenter) -> None:
     live.crash("cna-03")
     live.wait(8)
     crashed_s = live.world.loop.now_s
-    page.shows("cna-03 without power", ".active")
+    page.shows("cna-03 lost power", ".active")
     page.click("Heal")
     page.shows("Done", ".orders")
     live.wait(15)
     page.shows("Hosts 6/6", "header")
     assert texts(page, ".active") == []
     page.show(f"map?at={crashed_s - 2:.0f}")
-    page.shows("cna-03 without power", ".active")
+    page.shows("cna-03 lost power", ".active")
     page.lacks("Heal", ".active")
 
 

@@ -62,12 +62,12 @@ def test_storage_follows_datastores_and_shared_volumes(page: Page) -> None:
         live.wait(6)
         share(live)
         log = live.world.vrm_facts.part(DatastoreLog)
-        live.simulate(lambda: log.close("silver", "it is being emptied"))
+        live.simulate(lambda: log.close("silver", "it is being evacuated"))
         live.wait(12)
         for text in (
             "Expanded from 512",
             "tin",
-            "closed to new volumes because it is being emptied",
+            "closed to new volumes because it is being evacuated",
         ):
             page.shows(text, ".array")
         page.shows("reserved by db-2", "aside")

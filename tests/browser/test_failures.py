@@ -46,7 +46,7 @@ def test_each_vm_has_its_way_and_its_time(page: Page, twice: Path, twice_url: st
     found = tables(twice)
     for host, key in (("cna-01", FIRST_S), ("cna-05", SECOND_S)):
         page.open(twice_url, f"failures?at=105&failure={key}")
-        page.shows(f"{host} lost its power.")
+        page.shows(f"{host} lost power.")
         rows = [row for row in found["failovers"].values() if row["from"] == host]
         assert rows
         for row in rows:
@@ -63,8 +63,8 @@ def test_each_vm_has_its_way_and_its_time(page: Page, twice: Path, twice_url: st
 def test_the_map_has_both_failures(page: Page, twice_url: str) -> None:
     page.open(twice_url, f"map?at={SECOND_S + 3}")
     page.shows("Recent failures", "aside")
-    page.shows("cna-01 lost its power", "aside")
-    page.shows("cna-05 lost its power", "aside")
+    page.shows("cna-01 lost power", "aside")
+    page.shows("cna-05 lost power", "aside")
 
 
 def test_a_chosen_vm_tells_where_it_was(page: Page, twice: Path, twice_url: str) -> None:

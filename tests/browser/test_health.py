@@ -36,9 +36,9 @@ def at(run: Run, after_s: float) -> str:
 @pytest.mark.parametrize(
     ("kind", "cause", "on_map"),
     [
-        (FaultKind.ARRAY_CRASH, "Array crash: san-1", "Now: no answer from storage san-1"),
-        (FaultKind.CLOSED_PORT, "Closed port: web-1", "Now: network fault on the way to web-1"),
-        (FaultKind.SITE_LOSS, "Site loss: paris", "Site paris has no power"),
+        (FaultKind.ARRAY_CRASH, "Array crash: san-1", "Now: storage san-1 not responding"),
+        (FaultKind.CLOSED_PORT, "Closed port: web-1", "Now: network fault affecting web-1"),
+        (FaultKind.SITE_LOSS, "Site loss: paris", "Site paris has lost power"),
     ],
 )
 def test_an_outage_has_its_fault_and_the_duration_of_the_report(
@@ -79,7 +79,7 @@ def test_the_map_mentions_outages_between_two_of_them(page: Page, tmp_path: Path
 def test_a_takeover_is_no_restart(page: Page, tmp_path: Path) -> None:
     run = recorded_under(FaultKind.VRM_NODE_LOSS, tmp_path)
     opened(page, tmp_path / "run", f"map?{at(run, 12.0)}", tmp_path)
-    page.shows("vrm-2 has taken over from vrm-1", "aside")
+    page.shows("vrm-2 took over from vrm-1", "aside")
     assert [each for each in ("restarted", "are back") if each in page.text()] == []
 
 

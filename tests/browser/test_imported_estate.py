@@ -109,7 +109,7 @@ def test_hosts_keep_their_places_in_a_running_datacenter(page: Page, estate: Dat
         page.shows("136/146", "header")
         before = page.run(PLACES)
         live.fail(FaultKind.HOST_CRASH, WITH_HA, lasts_s=600.0)
-        for news in ("esx-07 without power", "14 VMs are running again"):
+        for news in ("esx-07 lost power", "14 VMs are running again"):
             live.wait(20)
             page.shows_time(live.clock)
             page.shows(news)
@@ -121,7 +121,11 @@ def test_hosts_keep_their_places_in_a_running_datacenter(page: Page, estate: Dat
     ("host", "forecast"),
     [
         (WITH_HA, "No VM would stay down."),
-        (WITHOUT_HA, "9 VMs would stay down: build-01, build-03, build-05 and 6 more (HA is off"),
+        (
+            WITHOUT_HA,
+            "9 VMs would stay down: build-01, build-03, build-05 and 6 more "
+            "(cluster HA is disabled",
+        ),
     ],
 )
 def test_the_menu_of_faults_names_the_vms_that_would_stay_down(

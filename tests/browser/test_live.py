@@ -17,7 +17,7 @@ def test_the_page_follows_a_failover(page: Page, live: LiveDatacenter) -> None:
     live.wait(3)
     page.shows("Hosts 5/6", "header")
     page.shows("VMs 15/17 2 not responding", "header")
-    page.shows("cna-03 lost its power", "aside")
+    page.shows("cna-03 lost power", "aside")
     live.wait(20)
     page.shows("Hosts 5/6 1 dead VMs 17/17", "header")
     page.shows("were down for up to", "aside")

@@ -46,7 +46,7 @@ def test_the_page_asks_for_the_way_of_any_packet(page: Page, live: LiveDatacente
     page.until("the question in the address", "location.hash.includes('to=db-03')")
     page.expected.append("/orders")
     ask(page, "nobody", "db-03", 5432)
-    page.shows("There is no port or VM 'nobody'.")
+    page.shows("Port or VM 'nobody' not found.")
 
 
 def test_a_closed_port_and_a_lost_uplink_are_found(page: Page, live: LiveDatacenter) -> None:
