@@ -81,7 +81,7 @@ def test_a_head_that_never_answers_is_said() -> None:
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{unused.getsockname()[1]}"
-        with pytest.raises(Refused, match=f"no Ray cluster answers at {address}"):
+        with pytest.raises(Refused, match=f"no Ray cluster is responding at {address}"):
             launch.until_answered(address, time.monotonic() - 1.0)
 
 

@@ -94,7 +94,7 @@ def test_the_vrm_goes_on_while_an_agent_hangs(up: Launched) -> None:
     up.told("vm", "migrate", "hv-1")
     assert hosts_of(up)["hv-1"] == "h-1"
     (event,) = events(up, "cluster.policy")
-    assert event["message"] == "policy agents.py:Hangs did not answer in time"
+    assert event["message"] == "policy agents.py:Hangs did not respond in time"
     up.told("vm", "stop", "wv-1")
     up.told("vm", "start", "wv-1")
     assert hosts_of(up)["wv-1"] == "w-2"  # the other agent decides
@@ -134,4 +134,4 @@ def test_a_vm_without_a_host_has_the_usual_reason(up: Launched) -> None:
     up.told(*made)
     done = up.fusion("vm", "start", "ev-1")
     assert done.returncode != 0
-    assert "no host of cluster empty fits: 2 are powered-off" in done.stderr
+    assert "no suitable host in cluster empty: 2 are powered-off" in done.stderr

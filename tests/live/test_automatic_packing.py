@@ -29,7 +29,7 @@ def test_a_state_is_packed_only_while_it_runs_live(tmp_path: Path) -> None:
         becomes(up.host_states, ["normal"] * 18)
         becomes(lambda: [vm["state"] for vm in up.told("vm", "list")["vms"]], ["running"])
         forecast = up.told("chaos", "inject", "host_hang", "h1", "--forecast")
-        assert "in this launch it also strikes h3" in json.dumps(forecast)
+        assert "in this launch, it also affects h3" in json.dumps(forecast)
         up.told("state", "save", "live")
         [state] = (tmp_path / "home").glob("**/live")
     with Datacenter.simulate(state) as dc:

@@ -75,5 +75,8 @@ def test_boxes_outlive_a_hang_a_crash_the_vrm_and_their_machine(tmp_path):
         finally:
             os.kill(up.pid_of("vrm"), signal.SIGCONT)
         assert without_vrm["boxes"] == [file]
-        assert without_vrm["missing"] == ["the VRM does not answer", "host cna-03 does not answer"]
+        assert without_vrm["missing"] == [
+            "the VRM is not responding",
+            "host cna-03 is not responding",
+        ]
         assert from_array["rows"] == stored["rows"]

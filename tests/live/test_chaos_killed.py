@@ -120,9 +120,9 @@ def test_the_next_command_heals_what_a_killed_runner_left(up: Launched, folder: 
         FaultRegistry(Path(up.state.folder)).faults(), key=lambda each: each.fault.targets
     )
     said = up.fusion("chaos", "status")
-    assert (said.returncode, said.stdout) == (0, "there are no active faults\n"), said.stderr
-    for left, what in ((struck, "host_crash of cna-01"), (cut, "partition of cna-02")):
-        assert f"healed {left.name} ({what}), left by a killed command" in said.stderr
+    assert (said.returncode, said.stdout) == (0, "no active faults\n"), said.stderr
+    for left, what in ((struck, "host_crash on cna-01"), (cut, "partition on cna-02")):
+        assert f"healed {left.name} ({what}), left behind by a killed command" in said.stderr
     becomes(up.host_states, ["normal"] * 3)
     becomes(up.vm_states, ["running"] * 3)
 

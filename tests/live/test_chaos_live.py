@@ -276,7 +276,7 @@ def test_a_crashed_host_is_dead_until_it_is_healed(up: Launched) -> None:
         name = await injector.inject(Fault(FaultKind.HOST_CRASH, 0.0, 60.0, ("cna-01",)))
         assert not alive(victim)
         health = await injector.health(name)
-        assert (health.acting, health.detail) == (True, "cna-01 without power")
+        assert (health.acting, health.detail) == (True, "cna-01 lost power")
         await injector.heal(name)
 
     with_injector(up, play)
@@ -288,7 +288,7 @@ def test_a_crashed_host_is_dead_until_it_is_healed(up: Launched) -> None:
 def test_a_host_is_rebooted_and_another_powered_off(up: Launched) -> None:
     before = up.pid_of("cna-03")
     off = up.told("chaos", "inject", "power_off", "cna-01")
-    assert (off["acting"], off["detail"]) == (True, "cna-01 without power")
+    assert (off["acting"], off["detail"]) == (True, "cna-01 lost power")
     rebooted = up.told("chaos", "inject", "reboot", "cna-03")
     assert (rebooted["acting"], rebooted["detail"]) == (True, "cna-03 rebooted")
     assert up.pid_of("cna-03") != before
@@ -301,8 +301,8 @@ def test_a_host_is_rebooted_and_another_powered_off(up: Launched) -> None:
 def test_a_slow_host_with_a_wrong_clock_serves_on(up: Launched) -> None:
     slow = up.told("chaos", "inject", "slow_host", "cna-02", "--percent", "75")
     wrong = up.told("chaos", "inject", "clock_offset", "cna-02", "--offset=-1h")
-    assert slow["detail"] == "slow_host of cna-02 by 75 %"
-    assert wrong["detail"] == "clock_offset of cna-02 by -3600 s"
+    assert slow["detail"] == "slow_host on cna-02 by 75 %"
+    assert wrong["detail"] == "clock_offset on cna-02 by -3600 s"
 
     def capacity_mhz() -> float:
         url = up.state.metrics_urls["cna-02"]
@@ -317,7 +317,7 @@ def test_a_slow_host_with_a_wrong_clock_serves_on(up: Launched) -> None:
 
     built_mhz = up.hosts()["cna-02"].cpu_capacity_mhz
     becomes(capacity_mhz, built_mhz / 4)
-    becomes(clock_events, ["the clock of host cna-02 is 3600 s behind"])
+    becomes(clock_events, ["host cna-02's clock is 3600 s behind"])
     assert up.host_states() == ["normal"] * 3
     up.told("chaos", "heal")
     becomes(capacity_mhz, built_mhz)
@@ -339,7 +339,7 @@ def test_a_guest_that_crashes_by_hand_boots_again(up: Launched) -> None:
     becomes(up.vm_states, ["running"] * 3)  # HA may still be restarting them after another test
     told = up.told("chaos", "inject", "guest_crash", "web-01")
     host = up.told("vm", "show", "web-01")["host"]
-    assert (told["acting"], told["detail"]) == (True, f"guest_crash of web-01 on {host}")
+    assert (told["acting"], told["detail"]) == (True, f"guest_crash on web-01 on {host}")
     up.told("chaos", "heal")
     becomes(lambda: up.told("vm", "show", "web-01")["state"], "running")
 
@@ -390,10 +390,10 @@ def test_what_is_not_felt_as_an_outage_is_told_as_it_is(up: Launched) -> None:
         details[told["kind"]] = told["detail"]
         (healed,) = up.told("chaos", "heal", told["id"])["healed"]
         assert healed["failure"] == ""
-    assert details["guest_memory_hog"] == f"guest_memory_hog of web-01 on {host}"
-    assert details["bandwidth"] == f"bandwidth of {host} from and to {array} on storage"
-    assert details["flapping"] == "flapping of vrm from and to gateway"
-    assert details["array_hang"] == f"{array} stands still"
+    assert details["guest_memory_hog"] == f"guest_memory_hog on web-01 on {host}"
+    assert details["bandwidth"] == f"bandwidth on {host} to and from {array} on storage"
+    assert details["flapping"] == "flapping on vrm to and from gateway"
+    assert details["array_hang"] == f"{array} is paused"
     assert details["gateway_crash"].startswith("gateway ")
     assert up.pid_of("gateway") != gateway
     becomes(up.host_states, ["normal"] * 3)
@@ -410,7 +410,7 @@ def test_a_gateway_that_hangs_by_hand_is_shown_to_prometheus_and_serves_again(
     hangs = 'fusion_experiment_running{datacenter="small",experiment="gateway_hang by hand"} 1.0'
     assert hangs not in page()
     told = up.told("chaos", "inject", "gateway_hang", "gateway")
-    assert (told["acting"], told["detail"]) == (True, "gateway stands still")
+    assert (told["acting"], told["detail"]) == (True, "gateway is paused")
     assert hangs in page()
     up.told("chaos", "heal", told["id"])
     assert hangs not in page()
@@ -451,7 +451,7 @@ def test_a_command_that_waits_heals_at_ctrl_c(up: Launched) -> None:
         text=True,
     ) as waiting:
         assert waiting.stdout is not None
-        assert "cna-02 stands still" in waiting.stdout.readline()
+        assert "cna-02 is paused" in waiting.stdout.readline()
         (listed,) = up.told("chaos", "status")["faults"]
         assert listed["owner_pid"] == waiting.pid
         waiting.send_signal(signal.SIGINT)

@@ -137,7 +137,7 @@ def test_a_hang_ends_with_its_owner(healthy):
         becomes(lambda: condition(far, pid), "stopped", PATIENCE_S)
         owner.kill()
     becomes(lambda: condition(far, pid), "running")
-    assert "left by a killed command" in done(healthy[0], "chaos", "status")
+    assert "left behind by a killed command" in done(healthy[0], "chaos", "status")
 
 
 @pytest.mark.parametrize("killed", ["relay", "supervisor"])
@@ -280,7 +280,7 @@ def test_a_silent_machine_is_named_and_its_faults_end(healthy):
 def test_the_node_of_another_machine_is_lost_but_never_that_of_the_supervisor(healthy):
     head, typing, far = healthy
     refused = typing.fusion("chaos", "inject", "node_loss", host_on(head))
-    assert (refused.returncode, "of the supervisor" in refused.stderr) == (2, True)
+    assert (refused.returncode, "node with the supervisor" in refused.stderr) == (2, True)
     host = host_on(far)
     assert told(typing, "chaos", "inject", "node_loss", host)["acting"]
     becomes(lambda: far.run("pgrep", "-x", "raylet").stdout, "")

@@ -139,7 +139,11 @@ def test_an_array_refuses_what_a_host_writes_that_ignores_its_leases(tmp_path: P
         hang_until_failed_over(up, victim)
         refused = eventually(
             "the VRM hears that writes were refused",
-            lambda: [each for each in events(up, victim) if "refused to write" in each["message"]],
+            lambda: [
+                each
+                for each in events(up, victim)
+                if "refused its write request" in each["message"]
+            ],
         )
         assert {each["kind"] for each in refused} == {"vm.discarded"}
         assert_nothing_old_was_answered(up)

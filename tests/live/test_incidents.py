@@ -57,7 +57,7 @@ def test_the_suggested_command_runs_until_it_is_stopped(file: str, caplog) -> No
 
     kept = json.loads(fusion("down --keep --json").stdout)["kept"]
     Datacenter.simulate(kept).close()
-    assert "ignores the 'faults'" in caplog.text
+    assert "ignores the file's 'faults'" in caplog.text
     assert suggested in fusion(f"{UP} --resume").stderr
 
 
@@ -69,4 +69,4 @@ def test_it_ends_after_its_duration_or_with_the_datacenter(file: str) -> None:
         fusion("down")
         _, errors = command.communicate()
     assert command.returncode == 4
-    assert errors.endswith("datacenter shop has gone down, so no more faults are injected\n")
+    assert errors.endswith("datacenter shop has gone down, so no more faults will be injected\n")

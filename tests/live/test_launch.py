@@ -203,7 +203,7 @@ def test_each_process_logs_under_its_name(up: Launched) -> None:
 def test_a_second_launch_of_the_name_is_refused(up: Launched, folder: Path) -> None:
     failure = Launched(folder / "home", datacenter_file(folder, "small")).failure()
     assert failure.refused
-    assert "small is running already" in failure.text
+    assert "small is already running" in failure.text
     assert up.host_states() == ["normal"] * 3
 
 

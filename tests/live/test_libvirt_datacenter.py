@@ -159,7 +159,7 @@ def test_defined_vms_are_those_of_the_vrm(site: Site, tmp_path: Path) -> None:
 def test_without_the_vrm_only_orders_fail(site: Site) -> None:
     host = site.host_of("web-02")
     with site.inflicted("vrm_crash"):
-        assert "the VRM does not answer" in site.virsh(host, "suspend web-02").stderr
+        assert "the VRM is not responding" in site.virsh(host, "suspend web-02").stderr
         assert site.listed(host)["web-02"] == ["running"]
     eventually("the VRM answers", lambda: site.virsh(host, "suspend web-02").returncode == 0)
     site.done(host, "resume web-02")

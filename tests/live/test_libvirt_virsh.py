@@ -51,7 +51,7 @@ REFUSED = (
     ("migrate --p2p web-01 qemu+tcp://cna-02/system", "add --live"),
     ("shutdown web-04", "domain is not running"),
     ("vcpucount web-04 --live --active", "domain is not running"),
-    ("undefine web-01", "cannot undefine web-01 while it runs"),
+    ("undefine web-01", "cannot undefine web-01 while it is running"),
     ("dominfo nobody", "failed to get domain 'nobody'"),
     ("screenshot web-01", "not supported by the connection driver: virDomainScreenshot"),
     (
@@ -238,5 +238,5 @@ def test_clients_of_a_host_that_hangs_give_up(served: ServedHosts) -> None:
 
 def test_without_the_vrm_only_orders_fail(served: ServedHosts) -> None:
     served.hosts["cna-01"].manager_answers = False
-    assert "the VRM does not answer" in served.virsh("suspend web-01").stderr
+    assert "the VRM is not responding" in served.virsh("suspend web-01").stderr
     assert served.virsh("domstate web-01").stdout == "running"

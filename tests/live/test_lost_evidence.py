@@ -65,7 +65,7 @@ def test_an_experiment_in_which_a_machine_fails_is_inconclusive(cluster, failure
         output = running.stdout.read()
     report = json.loads((typing.folder / "out/report.json").read_text())
     assert (running.returncode, report["verdict"]) == (3, "inconclusive"), output
-    assert f"machine {far.address} did not answer" in report["why"]
+    assert f"machine {far.address} wasn't responding" in report["why"]
     assert_nothing_remains(cluster[:2])
 
 
@@ -76,7 +76,7 @@ def test_a_launcher_fails_with_the_ray_node_that_has_the_vrm(cluster):
         assert any("is up after" in line for line in running.stdout)
         end_ray_node(launching, "-KILL")
         output = running.stdout.read()
-    assert (running.returncode, "ended unexpectedly" in output) == (1, True), output
+    assert (running.returncode, "exited unexpectedly" in output) == (1, True), output
     becomes(lambda: list(head.folder.glob("fusion/*/run.json")), [], PATIENCE_S)
     assert_nothing_remains([head, launching, other])
 

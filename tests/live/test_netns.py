@@ -188,12 +188,12 @@ def held(wanted: set[str]) -> set[str]:
 def test_a_cut_in_the_channels_and_a_cable_that_is_out_come_to_the_same(
     wired: Launched, tmp_path: Path
 ) -> None:
-    by_cable, cable_gaps_s = cut_off(wired, f"partition: the cable of {VICTIM} is pulled out")
+    by_cable, cable_gaps_s = cut_off(wired, f"partition: the cable to {VICTIM} is unplugged")
     # Twice the bound, since other tests use the machine, too; to wait for the end of a silent
     # connection would take longer still.
     bounded_s = 2 * bound_s(load(str(wired.home.parent / "cables.yaml")))
     with launched(tmp_path) as up:
-        told = f"partition of {VICTIM} from and to 6 others"
+        told = f"partition on {VICTIM} to and from 6 others"
         in_channels, channel_gaps_s = cut_off(up, told)
     print(by_cable, cable_gaps_s, channel_gaps_s)
     assert by_cable == in_channels
@@ -204,7 +204,7 @@ def test_a_cut_in_the_channels_and_a_cable_that_is_out_come_to_the_same(
 
 def test_what_is_less_than_a_cable_is_cut_in_the_channels(wired: Launched) -> None:
     told = wired.told("chaos", "inject", "partition", "cna-01", "--peer", "vrm")
-    assert told["detail"] == "partition of cna-01 from and to vrm"
+    assert told["detail"] == "partition on cna-01 to and from vrm"
     becomes(lambda: wired.told("host", "show", "cna-01")["state"], "isolated")
     wired.told("chaos", "heal")
     becomes(wired.host_states, ["normal"] * 3)
@@ -222,7 +222,7 @@ def test_a_cable_is_plugged_in_again_when_its_runner_was_killed(wired: Launched)
         timeout=60,
     )
     assert runner.returncode == -signal.SIGKILL, runner.stderr
-    assert runner.stdout == "partition: the cable of cna-03 is pulled out\n"
+    assert runner.stdout == "partition: the cable to cna-03 is unplugged\n"
     # No command repairs it: the launcher restores the cable automatically.
     eventually("the launcher notices", lambda: log.read_text().count("fault is healed") > ended)
     becomes(wired.host_states, ["normal"] * 3)

@@ -103,17 +103,17 @@ OF_PROGRAMS = re.compile(r"fusion_(program|probe)_")
 #: Panels that are empty at the end of the story, as they should be.
 CALM = {
     "Alerts",
-    "Moves of volumes",
+    "Volume moves",
     "Down now",
-    "Ages of copies",
-    "Downtime of services by cause",
+    "Current copy age",
+    "Service downtime by cause",
 }
 
 #: Panels that must stay empty here: the datacenter has no pool, no quorum and no VRM in a VM.
 #: ``tests/cluster/tools/observe/test_panels.py`` fills them.
 ABSENT = {
     "availability": {"Management and quorum"},
-    "storage": {"Condition", "Missing hosts", "Rebuild", "Witness", "Age of copies"},
+    "storage": {"Condition", "Missing hosts", "Rebuild", "Witness", "Copy age"},
 }
 
 PROCESSES = {"vrm", "san-1", "gateway", "launcher", "cna-01", "cna-02", "cna-03"}
@@ -319,7 +319,7 @@ def test_the_console_links_to_the_dashboards_of_what_is_chosen(
 ) -> None:
     with browser.begun(tmp_path) as page:
         page.open(up.state.console_url, "map?host=cna-01&vm=big")
-        page.shows("Dashboard of big", "aside")
+        page.shows("big dashboard", "aside")
         links = page.value("[...document.querySelectorAll('aside a')].map((it) => it.href)")
     assert sorted(links) == [
         f"{up.state.observers['grafana']}/d/fusion-{kind}?var-datacenter=watched&var-{kind}={name}"

@@ -93,5 +93,5 @@ def test_a_bad_file_launches_nothing(tmp_path, monkeypatch):
     monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
     said = run_command(*UP, "--rules=-none.yml")
     assert said.code == 2
-    assert said.document["error"]["message"].endswith("-none.yml: there is no such file")
+    assert said.document["error"]["message"].endswith("-none.yml: no such file")
     assert not (tmp_path / "home" / "demo").exists()

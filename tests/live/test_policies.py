@@ -175,8 +175,11 @@ def names(decisions: list[Decision]) -> list[str | None]:
         ("Ends", "exited with code 3"),
         ("Garbles", "sent an unreadable response"),
         ("Eats", "failed: MemoryError"),
-        ("Wonders", "failed: TypeError: 'the best one' is no action, which is a whole number"),
-        ("Overshoots", "failed: ValueError: action 1000, but there are 0 to 6"),
+        (
+            "Wonders",
+            "failed: TypeError: 'the best one' is not a valid action; expected a whole number",
+        ),
+        ("Overshoots", "failed: ValueError: action 1000 is out of range (0 to 6)"),
         ("Refuses", ": OSError: no model (line"),
     ],
 )

@@ -95,7 +95,7 @@ def test_a_snapshot_has_one_instant_and_a_restore_boots_from_it(peers: Peers) ->
 def test_a_clone_runs_the_program_on_a_copy_and_is_deleted_with_it(peers: Peers) -> None:
     dc, places = peers.dc, peers.supervisor.places
     counts_on(places.data("db-2"))
-    with pytest.raises(InvalidInput, match="also its host name"):
+    with pytest.raises(InvalidInput, match="also used as the hostname"):
         dc.vms["db-2"].clone("副本")
     clone = dc.vms["db-2"].clone("twin", start=True)
     becomes(lambda: boots(places.data("twin")), ["db-2", "twin"])
@@ -109,7 +109,7 @@ def test_a_clone_runs_the_program_on_a_copy_and_is_deleted_with_it(peers: Peers)
     template = dc.templates.create("image", "db-3")
     clone = template.deploy("twin", linked=True, start=True)  # the name is free again
     becomes(lambda: boots(places.data("twin")), ["db-3", "twin"])
-    with pytest.raises(Refused, match="make a new template"):
+    with pytest.raises(Refused, match="create a new template"):
         template.update("model")
     clone.stop("force")
     clone.delete()
@@ -203,7 +203,7 @@ def test_saved_states_have_it_with_clones_and_snapshots(peers: Peers, tmp_path: 
 
     with (tmp_path / "second" / "programs.tar").open("ab") as archive:
         archive.write(b"damage")
-    with pytest.raises(Refused, match=r"programs\.tar is not as it was saved"):
+    with pytest.raises(Refused, match=r"programs\.tar has changed since it was saved"):
         Datacenter.simulate(tmp_path / "second", run_programs=True)
 
 

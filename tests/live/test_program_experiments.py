@@ -85,7 +85,7 @@ def test_the_report_has_logs_and_output_as_text(evidence: Evidence) -> None:
     assert "GET /?&lt;script&gt;" in text
     assert r"&lt;b&gt;hello\x1b[2J" in text
     assert "web is paused, because its host is hung" in text
-    assert "does not repeat exactly" in text
+    assert "isn&#x27;t exactly repeatable" in text
     assert (evidence.digest, to_json(evidence)["run"]["programs"]["repeats_exactly"]) == ("", False)
 
 
@@ -94,7 +94,7 @@ def test_a_program_that_cannot_serve_aborts_the_experiment(tmp_path: Path) -> No
     datacenter = DATACENTER | {"vms": [WEB | {"program": broken}]}
     verdict = run_once(load(written(tmp_path, datacenter))).verdict
     assert verdict.judgement is Judgement.ABORTED
-    assert "web is not ready: its state is ended, its last exit code was 3" in verdict.why
+    assert "web's program is not ready: its state is ended, its last exit code was 3" in verdict.why
 
 
 @pytest.mark.timeout(300)
@@ -129,7 +129,7 @@ def test_a_pause_of_a_running_datacenter_makes_the_verdict_inconclusive(tmp_path
     ("keys", "why"),
     [
         ({"kind": "full_datastore"}, "keep writing"),
-        ({"kind": "slow_host", "percent": 50}, "not get"),
+        ({"kind": "slow_host", "percent": 50}, "aren't affected by"),
     ],
 )
 def test_a_fault_that_they_do_not_get_is_no_pass(keys: dict, why: str, tmp_path: Path) -> None:

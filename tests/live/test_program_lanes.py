@@ -101,5 +101,5 @@ def test_latency_applies_or_is_refused(peers: Peers) -> None:
 
 
 def test_a_gateway_without_a_process_does_not_crash(peers: Peers) -> None:
-    with pytest.raises(Refused, match="use a partition of the gateway"):
+    with pytest.raises(Refused, match="to cut off users, partition the gateway"):
         peers.dc.fault("gateway_crash")

@@ -134,7 +134,7 @@ def test_a_record_names_no_program_and_does_not_repeat(dc, tmp_path):
     dc.write_run(tmp_path / "run")
     texts = [it.read_bytes() for it in (tmp_path / "run").rglob("*") if it.is_file()]
     assert not any(b"witness_program" in text for text in texts)
-    assert any(b"does not repeat exactly" in text for text in texts)
+    assert any(b"can't be repeated exactly" in text for text in texts)
     assert (tmp_path / "run" / "programs" / "logs" / "a.jsonl").exists()
 
 
@@ -276,7 +276,7 @@ def test_its_policy_decides_after_its_own_end(dc, vm, code, again):
     token, ended = witness.ask()["token"], len(witness.events("ended"))
     with pytest.raises(ConnectionError):
         witness.ask(f"exit {code}")
-    text = f"exited with code {code}; it {'starts again' if again else 'stays off'}"
+    text = f"exited with code {code}; it {'is restarting' if again else 'stays off'}"
     until(lambda: [it for it in dc.events if f"({vm})" in it.message and text in it.message])
     assert len(witness.events("ended")) == ended + 1
     if not again:

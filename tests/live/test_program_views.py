@@ -132,7 +132,7 @@ def test_refusals_name_their_cause(dc: Datacenter, fusion: Fusion) -> None:
     for words, code, sentence in (
         ("vm exec model -- true", 2, "no VM 'model' with a program"),
         ("exec -- absent --json", 127, "'absent' cannot start in clients: No such file"),
-        ("exec ls -l", 2, "write -- before a command that has options"),
+        ("exec ls -l", 2, "put -- before a command that has its own options"),
         ("vm logs ../events", 2, "no VM '../events' with a program"),
     ):
         said = fusion(*words.split())
@@ -237,19 +237,23 @@ def test_all_views_show_a_program_that_has_ended(
         page.open(up.state.console_url)
         page.shows("All 2 programs are ready")
         vm.exec(["sh", "-c", "kill -9 $(cat pid)"], check=True)
-        for text in ("Probe port fails", "The program of web-1 has ended", "connection refused"):
+        for text in (
+            "Probe port is failing",
+            "The program on web-1 has exited",
+            "connection refused",
+        ):
             page.shows(text)
         page.click_on(".programs button")
-        page.shows("last exit with signal 9", ".program")
+        page.shows("last exited with signal 9", ".program")
         page.shows("<b>hello</b> \\x1b]0;title", ".log")
         said = " ".join(fusion("status").out.split())
-        assert "health: outage Probe port fails The program of web-1 has ended" in said
+        assert "health: outage Probe port is failing The program on web-1 has exited" in said
         assert "web-1 ended 1 SIGKILL" in said
         with pytest.raises(WaitTimeout, match=r"web-1\.program\.state was ended"):
             dc.programs.wait_until_ready(timeout="200ms")
         vm.reboot("force")
         page.shows("All 2 programs are ready")
-        page.lacks("Probe port fails")
+        page.lacks("Probe port is failing")
         assert page.messages() == []
     (record := tmp_path / "record").mkdir()
     write_history(up.state, record)
@@ -262,7 +266,7 @@ def test_a_collection_has_their_events_without_commands_and_output(
 ) -> None:
     folder = Path(up.told("collect", "--out", str(tmp_path / "all"))["folder"])
     assert '"kind": "started", "vm": "web-1"' in (folder / "logs/programs.jsonl").read_text()
-    assert "logs of real programs" in (folder / "missing.md").read_text()
+    assert "real program logs" in (folder / "missing.md").read_text()
     everything = b"".join(file.read_bytes() for file in folder.rglob("*") if file.is_file())
     assert b"secret-server" not in everything
     assert b"<b>hello" not in everything

@@ -78,8 +78,8 @@ def test_a_simulation_loses_a_node(nodes: RayNodes, ray_cluster: Any) -> None:
     while not WARNINGS:  # Ray notices the death of a node late if the machine is busy
         list(there.outcomes())
     (warning,) = WARNINGS
-    assert warning.startswith("runs go on without node 127.0.0.1")
-    assert warning.endswith("it does not answer any more")
+    assert warning.startswith("continuing without node 127.0.0.1")
+    assert warning.endswith("it stopped responding")
     assert nodes.jobs == 2
 
 

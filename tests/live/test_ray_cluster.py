@@ -96,7 +96,10 @@ def test_losing_a_node_takes_its_hosts_and_only_those(spread: Launched) -> None:
     assert expected.count("faulty") == 2
     lost = [name for name, state in zip(hosts, expected, strict=True) if state != "normal"]
     told = spread.told("chaos", "inject", "node_loss", lost[0])
-    assert (told["acting"], told["detail"]) == (True, f"the node of {', '.join(lost)} is lost")
+    assert (told["acting"], told["detail"]) == (
+        True,
+        f"the Ray node running {', '.join(lost)} is lost",
+    )
     assert [p.what for p in spread.state.processes if p.what in lost] == []
     becomes(spread.host_states, expected)
 
@@ -111,7 +114,7 @@ def test_healed_its_hosts_come_on_elsewhere(spread: Launched) -> None:
 
 def test_the_loss_of_a_node_is_not_forecast_as_that_of_one_process(spread: Launched) -> None:
     refused = spread.fusion("chaos", "inject", "node_loss", min(spread.hosts()), "--forecast")
-    assert (refused.returncode, "forecast host_crash" in refused.stderr) == (2, True)
+    assert (refused.returncode, "forecast a host_crash" in refused.stderr) == (2, True)
 
 
 def test_the_node_of_the_vrm_is_none_to_lose(spread: Launched) -> None:
@@ -119,7 +122,7 @@ def test_the_node_of_the_vrm_is_none_to_lose(spread: Launched) -> None:
     host = next(n for n, h in spread.hosts().items() if raylet_of(h.pid) == vrms_raylet)
     refused = spread.fusion("chaos", "inject", "node_loss", host)
     assert (
-        f"{host} is on the Ray node of the VRM, which must keep running; choose another target"
+        f"{host} shares its Ray node with the VRM, which must keep running; choose another target"
         in refused.stderr
     )
 

@@ -203,4 +203,4 @@ def test_a_host_that_was_switched_off_stays_off_over_a_death_of_the_vrm(up: Laun
     becomes(up.host_states, ["powered-off", "normal", "normal"])
     refused = up.fusion("host", "off", "cna-01")
     assert refused.returncode != 0
-    assert "it is off already" in refused.stderr
+    assert "it is already off" in refused.stderr

@@ -134,7 +134,7 @@ def test_a_datacenter_is_kept_through_every_kind_of_end(shop: Shop) -> None:
     assert shop.ask("time")["now_s"] > kept["at_s"]
     assert shop.state.libvirt is not None
     assert [each["name"] for each in shop.ask("vm snapshot list web-2")["snapshots"]] == ["one"]
-    assert "resumed run cannot be repeated" in " ".join(shop.run("replay shop").stderr.split())
+    assert "resumed run cannot be replayed" in " ".join(shop.run("replay shop").stderr.split())
 
     # A shutdown of the machine sends SIGTERM.
     shop.ask("vm delete stopped")

@@ -40,7 +40,7 @@ def test_with_the_reservation_of_one_vm_the_other_gets_errors_and_runs_on(tmp_pa
         assert told("volume", "reservation", "shared-1") == reserved
         refused = launched.fusion("volume", "detach", "shared-1", "web-01")
         assert refused.returncode
-        assert "holds its reservation" in refused.stdout + refused.stderr
+        assert "holds the reservation" in refused.stdout + refused.stderr
 
         assert told("volume", "reservation", "shared-1", "preempt", "web-02")["holder"] == "web-02"
         check_writer(1)

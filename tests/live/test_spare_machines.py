@@ -99,7 +99,7 @@ def test_two_sites_reach_each_other_from_machines_that_only_one_has_used(cluster
     head, other, spare = cluster
     small = FILE.replace("count: 2", "count: 1")
     launch(head, small)
-    with pytest.raises(AssertionError, match="is running already"):
+    with pytest.raises(AssertionError, match="is already running"):
         launch(other, small)
     launch(other, small.replace("spread", "second"))
     done(head, "site", "pair", "spread", "second")

@@ -54,7 +54,7 @@ def test_it_goes_on_without_its_launcher(up: Launched) -> None:
 
 def test_its_name_stays_taken(up: Launched) -> None:
     again = up.fusion("up", "--detach", str(up.home.parent / "kept.yaml"))
-    assert (again.returncode, "kept is running already" in again.stderr) == (2, True)
+    assert (again.returncode, "kept is already running" in again.stderr) == (2, True)
 
 
 def test_a_new_supervisor_has_the_hosts_and_terms_of_the_one_before(up: Launched) -> None:
@@ -99,4 +99,4 @@ def test_it_ends_from_a_home_without_its_record_while_its_supervisor_hangs(
     becomes(lambda: alive(last.launcher), False)
     assert_nothing_is_left(up, last)
     again = up.fusion(*options, **variables)
-    assert "datacenter kept does not run with a supervisor" in again.stderr
+    assert "datacenter kept is not running with a supervisor" in again.stderr

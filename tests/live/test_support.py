@@ -79,6 +79,9 @@ elif any("fork_server" in word for word in sys.orig_argv):
     os.register_at_fork(after_in_child=start)
 """
 
+#: Without a connection, and after a timeout.
+_NO_RESPONSE = "(is not responding|did not respond)"
+
 _PASSWORD = "k3Vq-planted-Xw9"
 
 
@@ -128,7 +131,7 @@ def test_the_folder_names_each_of_ten_defects(tmp_path: Path) -> None:
         defects = _defects(up, tmp_path)
         assert [lines for plant, lines in defects if not collector.names(plant, lines)] == []
         for silent in ("vrm", "san-1", "cna-04", "cna-05"):
-            assert f"    {silent} - does not answer" in collector.read("missing.md")
+            assert re.search(f"    {silent} - {_NO_RESPONSE}", collector.read("missing.md"))
         assert list(collector.folder.glob("black-boxes/cna-05.*.txt"))
         _assert_without(collector, secrets)
         assert up.told("audit")["findings"] == []
@@ -138,7 +141,7 @@ def test_the_folder_names_each_of_ten_defects(tmp_path: Path) -> None:
             collector.collect()
         finally:
             os.kill(up.process.pid, signal.SIGCONT)
-        assert not collector.lacks({"Now": r"launcher: its process \d+ hangs"})
+        assert not collector.lacks({"Now": r"launcher: its process \d+ is hung"})
 
         assert up.fusion("down").returncode == 0
         collector.collect()
@@ -163,44 +166,44 @@ def _defects(up: Launched, folder: Path) -> list[tuple[Callable[[], object], dic
         ),
         (
             (folder / "bug" / str(up.pid_of("cna-02"))).touch,
-            {"Errors of processes": r"cna-02: .*ZeroDivisionError.* in broken_report"},
+            {"Process errors": r"cna-02: .*ZeroDivisionError.* in broken_report"},
         ),
         (
             inject("guest_crash", "web-01"),
-            {"Faults": "guest_crash of web-01", "Warnings of processes": "guest crashed"},
+            {"Faults": "guest_crash on web-01", "Process warnings": "guest crashed"},
         ),
         (
             inject("closed_port", "web-02"),
-            {"Faults": "closed_port of web-02", "Gaps of clients": "of web-02: no answer"},
+            {"Faults": "closed_port on web-02", "Client gaps": "of web-02: no response"},
         ),
         (
             inject("full_datastore", "gold", "--percent", "100"),
-            {"Faults": "full_datastore of gold", "Now": "datastore gold of san-1: 100 %"},
+            {"Faults": "full_datastore on gold", "Now": "datastore gold on san-1: 100 %"},
         ),
         (
             inject("partition", "cna-03", "--peer", "vrm"),
-            {"Faults": r"partition of cna-03 \(peers vrm", "Verdicts": "disconnected: .*cna-03"},
+            {"Faults": r"partition on cna-03 \(peers vrm", "Verdicts": "disconnected: .*cna-03"},
         ),
         # The next two have no record of a fault.
         (
             lambda: os.kill(up.pid_of("cna-04"), signal.SIGSTOP),
-            {"Now": r"cna-04: .*process \d+ hangs", "Verdicts": "host.dead: .*cna-04"},
+            {"Now": r"cna-04: .*process \d+ is hung", "Verdicts": "host.dead: .*cna-04"},
         ),
         (
             lambda: os.kill(up.pid_of("cna-05"), signal.SIGKILL),
             {
                 "Now": "cna-05.*: .*process is dead",
-                "Errors of processes": "process died.*cna-05",
+                "Process errors": "process died.*cna-05",
                 "Restarts": "left cna-05",
             },
         ),
         (
             inject("array_crash", "san-1"),
-            {"Faults": "array_crash of san-1", "Now": "san-1.*: does not answer"},
+            {"Faults": "array_crash on san-1", "Now": f"san-1.*: {_NO_RESPONSE}"},
         ),
         (
             inject("vrm_crash"),
-            {"Faults": "vrm_crash of vrm", "Now": r"\bvrm\b.*: does not answer"},
+            {"Faults": "vrm_crash on vrm", "Now": rf"\bvrm\b.*: {_NO_RESPONSE}"},
         ),
     ]
 

@@ -67,7 +67,7 @@ def test_a_stall_of_all_processes_during_a_migration_is_no_failure(up):
             began_s = clock.now()
             time.sleep(STALL_S)
             assert clock.now() - began_s <= 0.35
-            assert "this machine is behind" in up.fusion("time").stdout
+            assert "this machine can't keep up" in up.fusion("time").stdout
         finally:
             for pid in pids:
                 os.kill(pid, signal.SIGCONT)

@@ -44,7 +44,10 @@ def test_a_limit_holds_after_a_migration_and_its_loss(tmp_path: Path) -> None:
         assert "500 reads/s, 500 writes/s" in up.fusion("volume", "list", COLUMNS="160").stdout
 
         up.told("chaos", "inject", "lost_limits", up.told("vm", "list")["vms"][0]["host"])
-        becomes(lambda: "restored on" in up.fusion("events", COLUMNS="300").stdout, True)
+        becomes(
+            lambda: "restored the limits of volume" in up.fusion("events", COLUMNS="300").stdout,
+            True,
+        )
         becomes(lambda: second()["load"]["served_iops"], 1000.0)
         audit = up.fusion("volume", "audit")
         assert audit.stdout == "2 volumes compared with 1 array and 2 hosts: no differences.\n"

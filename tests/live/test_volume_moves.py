@@ -30,11 +30,11 @@ def test_a_datastore_is_emptied_under_load(tmp_path: Path) -> None:
     (tmp_path / "emptied.yaml").write_text(FILE, encoding="utf-8")
     with brought_up(tmp_path, str(tmp_path / "emptied.yaml")) as up:
         becomes(up.vm_states, ["running"])
-        assert "gold: emptied in" in up.fusion("datastore", "evacuate", "gold").stdout
+        assert "gold: evacuated in" in up.fusion("datastore", "evacuate", "gold").stdout
         volumes = up.told("volume", "list")["volumes"]
         assert [each["datastore"] for each in volumes] == ["silver", "silver"]
         refused = up.fusion("volume", "migrate", volumes[0]["id"], "gold")
-        assert "admits no new volumes" in refused.stderr
+        assert "is not accepting new volumes" in refused.stderr
 
         def host() -> str:
             return up.told("vm", "list")["vms"][0]["host"]

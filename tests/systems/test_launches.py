@@ -61,7 +61,7 @@ def test_a_datacenter_migrates_fails_over_and_is_resumed(laptop, world):
     audit = laptop.json("audit")
     unchecked = " ".join(audit["unchecked"])
     assert ("ports" in audit["checked"], "ports of" in unchecked) == (not WINE, WINE)
-    assert ("files" in audit["checked"], "access rights" in unchecked) == (not WINDOWS, WINDOWS)
+    assert ("files" in audit["checked"], "file permissions" in unchecked) == (not WINDOWS, WINDOWS)
 
     first = laptop.json("vm", "show", "db")["host"]
     laptop.fusion("vm", "migrate", "db")
@@ -151,7 +151,7 @@ def test_the_demonstration_tells_its_story(laptop):
         "web-01: moved .* of downtime",
         "2 +paused",
         "down: shop",
-        "boot of db",
+        "booting db",
         "fail: Downtime",
     )
     assert re.search("(?s:.*)".join(story), told), told

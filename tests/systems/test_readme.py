@@ -45,7 +45,7 @@ def test_a_datacenter_is_launched(laptop):
     section = follow(laptop, "Launch a datacenter")
     launch, host, trace, migration, drs, pairs, metrics, crash, _ = section
     if sys.platform == "linux":
-        assert re.fullmatch("Ray is not installed.* is simulated", launch.splitlines()[0])
+        assert re.fullmatch("Ray is not installed.* will be simulated", launch.splitlines()[0])
     assert "gRPC at 127.0.0.1:" in host
     assert re.search(r"^db +VM +20 .* delivered$", trace, re.MULTILINE)
     assert "web-03: moved from" in migration
@@ -68,4 +68,4 @@ def test_an_export_is_imported_and_surveyed(laptop):
 
 def test_the_library_simulates_a_failover(laptop):
     (printed,) = follow(laptop, "Python and pytest")
-    assert printed.startswith("web-01 ran again after")
+    assert printed.startswith("web-01 was running again after")
