@@ -29,7 +29,7 @@ def test_a_standby_and_its_takeover_show_live(page: Page) -> None:
     with launched(datacenter()) as live:
         page.open(live.url, "map?vm=db-01&host=cna-02")
         page.shows("standby on cna-02")
-        page.shows("takeover after 500 ms without one")
+        page.shows("takeover after 500 ms without a heartbeat")
         page.shows("primary on cna-00")
         page.until("a tile for the VM and one for its standby", f"{TILES} === 2")
 

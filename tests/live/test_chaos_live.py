@@ -393,7 +393,7 @@ def test_what_is_not_felt_as_an_outage_is_told_as_it_is(up: Launched) -> None:
     assert details["guest_memory_hog"] == f"guest_memory_hog on web-01 on {host}"
     assert details["bandwidth"] == f"bandwidth on {host} to and from {array} on storage"
     assert details["flapping"] == "flapping on vrm to and from gateway"
-    assert details["array_hang"] == f"{array} is paused"
+    assert details["array_hang"] == f"{array} is hung"
     assert details["gateway_crash"].startswith("gateway ")
     assert up.pid_of("gateway") != gateway
     becomes(up.host_states, ["normal"] * 3)
@@ -410,7 +410,7 @@ def test_a_gateway_that_hangs_by_hand_is_shown_to_prometheus_and_serves_again(
     hangs = 'fusion_experiment_running{datacenter="small",experiment="gateway_hang by hand"} 1.0'
     assert hangs not in page()
     told = up.told("chaos", "inject", "gateway_hang", "gateway")
-    assert (told["acting"], told["detail"]) == (True, "gateway is paused")
+    assert (told["acting"], told["detail"]) == (True, "gateway is hung")
     assert hangs in page()
     up.told("chaos", "heal", told["id"])
     assert hangs not in page()
@@ -451,7 +451,7 @@ def test_a_command_that_waits_heals_at_ctrl_c(up: Launched) -> None:
         text=True,
     ) as waiting:
         assert waiting.stdout is not None
-        assert "cna-02 is paused" in waiting.stdout.readline()
+        assert "cna-02 is hung" in waiting.stdout.readline()
         (listed,) = up.told("chaos", "status")["faults"]
         assert listed["owner_pid"] == waiting.pid
         waiting.send_signal(signal.SIGINT)

@@ -50,6 +50,6 @@ def test_three_fresh_machines_get_a_running_datacenter(tmp_path):
         run(three[0], exports, head)
         for machine in three[1:]:
             run(machine, exports, worker)
-        assert "cna-07 is paused" in run(three[1], exports, launch)
+        assert "cna-07 is hung" in run(three[1], exports, launch)
         assert all(list(each.folder.glob("fusion/demo/run-*/logs/cna-*.jsonl")) for each in three)
         assert_nothing_remains(three)

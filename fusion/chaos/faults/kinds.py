@@ -376,7 +376,7 @@ class FaultKind(StrEnum):
             words=ConsoleWords(
                 choice="Restarts",
                 consequence="a power cycle",
-                state="restarts",
+                state="restarting",
                 event="was rebooted",
             ),
             effect="a host loses power along with all its VMs, and immediately boots again",

@@ -106,7 +106,7 @@ def _violations(entry: Pool, spec: PoolSpec) -> Iterator[tuple[str, str]]:
         needed = f"{spec.least_domains} {entry.domain}s"
         could_have_witness = spec.is_mirror and entry.domain == "host"
         if could_have_witness:
-            needed += " (or 2, with the arbiter as witness)"
+            needed += " (or 2, with a witness)"
         spans_rooms = entry.domain == "rack" and domains > 1
         advice = STRETCHED_POOL if spans_rooms else f"add {entry.domain}s, or use fewer copies"
         why = (

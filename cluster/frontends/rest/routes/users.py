@@ -102,7 +102,7 @@ async def list_roles(call: Call) -> Json:
 
 
 @routes.get("/service/roles/getRights", Right.MANAGE_USERS)
-async def list_rights(call: Call) -> Json:
+async def list_permissions(call: Call) -> Json:
     answer = call.page("items", [*Right], right_view)
     return {**answer, "itemSize": len(answer["items"])}
 

@@ -9,7 +9,7 @@ export const KINDS = {
   host_crash: { choice: "Loses power", consequence: "its VMs stop immediately", state: "lost power", event: "lost power", extent: "target" },
   host_hang: { choice: "Hangs", consequence: "resumes later with its state intact", state: "hung", event: "hung", extent: "process" },
   power_off: { choice: "Is powered off", consequence: "by power control; its VMs stop immediately", state: "powered off", event: "was powered off", extent: "target" },
-  reboot: { choice: "Restarts", consequence: "a power cycle", state: "restarts", event: "was rebooted", extent: "target" },
+  reboot: { choice: "Restarts", consequence: "a power cycle", state: "restarting", event: "was rebooted", extent: "target" },
   slow_host: { choice: "Slows down", consequence: "its VMs share what is left", state: "slowed down", event: "", extent: "target" },
   clock_offset: { choice: "Has clock skew", consequence: "its clock is ahead or behind", state: "clock skewed", event: "", extent: "target" },
   node_loss: { choice: "Loses its machine", consequence: "along with all hosts running on it", state: "lost its machine", event: "", extent: "machine" },

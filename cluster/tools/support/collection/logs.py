@@ -171,7 +171,8 @@ def _entries(process: str, lines: list[tuple[float, Line]]) -> Iterator[Entry]:
             if starts > 1:
                 yield Entry(at_s, Topic.RESTART, f"the {process} process restarted")
         elif event == CUT_BY_OPERATOR:
-            yield Entry(at_s, Topic.FAULT, f"{event} of {line.get('host')} (fusion host crash)")
+            text = f"an operator cut power to {line.get('host')} (fusion host crash)"
+            yield Entry(at_s, Topic.FAULT, text)
         elif (topic := _TOPICS.get(str(line.get("level")))) and not event.startswith("fault "):
             details = " ".join(f"{key}={line[key]!r}" for key in line if key not in _COMMON)
             event = without_clock(event)

@@ -61,7 +61,7 @@ def test_mistakes_are_refused(hosts, good, bad, words):
 
 
 def test_a_vsan_of_one_host_is_told_that_two_are_enough():
-    with pytest.raises(DatacenterFileError, match="or 2, with the arbiter as witness"):
+    with pytest.raises(DatacenterFileError, match="or 2, with a witness"):
         loaded(1, like="vsan")
 
 

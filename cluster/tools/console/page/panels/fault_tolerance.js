@@ -29,7 +29,7 @@ export function vmFtFacts({ run, time, frame }, vm) {
   return [
     ["FT", Line(h("span", { class: !pair.standby && "bad" }, state), detail)],
     ["Checkpoints", Line(measured?.checkpoints ? `${number(measured.checkpoints)} sent` : "none reported", `every ${seconds(measured?.interval ?? interval_s)} while the guest has output`)],
-    ["Heartbeat", Line(age != null ? `${seconds(age)} ago` : pair.state === "protected" ? "unknown" : "none", `takeover after ${seconds(timeout_s)} without one`)],
+    ["Heartbeat", Line(age != null ? `${seconds(age)} ago` : pair.state === "protected" ? "unknown" : "none", `takeover after ${seconds(timeout_s)} without a heartbeat`)],
     ["FT overhead", measured && Line(`${seconds(measured.delay)} response delay`, `${percent(measured.slowdown)} slowdown`, `${seconds(measured.pause)} pause per checkpoint`)],
   ];
 }
