@@ -17,9 +17,9 @@ _HEAD = """\
 # REST routes
 
 These are all endpoints of the [REST API](../guides/rest.md), each with the
-[right](../guides/rest.md#users-and-roles) that it requires. That page also says how requests behave
-in the emulator. Paths that do not begin with `/service` are below `/service/sites/{site}`, as
-`GET /service/sites` returns it.
+[permission](../guides/rest.md#users-and-roles) it requires. That page also explains how requests
+behave in the emulator. Paths that don't start with `/service` are relative to the
+`/service/sites/{site}` that `GET /service/sites` returns.
 """
 
 #: Sections with the files of ``cluster.frontends.rest.routes`` that they list.
@@ -53,7 +53,7 @@ def reference() -> str:
         sections[_SECTION_OF_FILE[route.handler.__module__.rpartition(".")[2]]].append(route)
     lines = [_HEAD]
     for title, routes in sections.items():
-        lines += [f"## {title}\n", "| request | operation | right |", "|---|---|---|"]
+        lines += [f"## {title}\n", "| request | operation | permission |", "|---|---|---|"]
         lines += [*dict.fromkeys(_row(route) for route in routes), ""]
     return "\n".join([*lines, *_lacking(), ""])
 

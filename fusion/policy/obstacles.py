@@ -81,7 +81,7 @@ def _lack_of_room(host: str, crowded: Mapping[str, Sequence[Shortage]]) -> Obsta
     vms = tuple(crowded)
     summary = f"needs another {' and '.join(amounts)}"
     remedies.append("stop VMs, or add a host")
-    text = f"{host} {summary} ({some_of(vms)}) on the other hosts; {', '.join(remedies)}"
+    text = f"evacuating {host} {summary} ({some_of(vms)}) on the other hosts; {', '.join(remedies)}"
     return Obstacle(vms, LackOfRoom(text), summary, tuple(remedies))
 
 

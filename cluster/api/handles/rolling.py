@@ -56,7 +56,7 @@ class RollRefusal(Record):
     vms: list[str]
     #: A sentence that includes a remedy.
     reason: str
-    #: Such as ``lacks 625 GiB of memory for 29 VMs``.
+    #: Such as ``needs another 625 GiB of memory for 29 VMs``.
     summary: str
     remedies: list[str]
 

@@ -26,7 +26,7 @@ from cluster.cli.terminal.submission import (
 from cluster.cli.terminal.task_lines import task_lines
 from cluster.rpc.site_groups import group_row, groups_of
 
-Group = Annotated[str, typer.Argument(metavar="GROUP", help="Name of the protection group.")]
+Group = Annotated[str, typer.Argument(metavar="GROUP", help="Name of the site group.")]
 Force = Annotated[
     bool,
     typer.Option(

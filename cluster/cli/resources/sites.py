@@ -64,7 +64,7 @@ def pair(
 
 @sites.command("unpair")
 def unpair(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Unpair two sites that have no protection groups."""
+    """Unpair two sites that have no site groups."""
     names = asyncio.run(operations.unpair(RunningSites(connect, datacenter), datacenter))
     if json:
         output.document({"unpaired": names})
@@ -75,7 +75,7 @@ def unpair(datacenter: DatacenterName = None, json: Json = False) -> None:
 @sites.command("protect")
 def protect(
     *,
-    group: Annotated[str, typer.Option(metavar="NAME", help="Name of the protection group.")],
+    group: Annotated[str, typer.Option(metavar="NAME", help="Name of the site group.")],
     vms: Annotated[
         str,
         typer.Option(
@@ -149,7 +149,7 @@ def protect(
 
 @sites.command("status")
 def status(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show each protection group's site, size, and last and next copy."""
+    """Show each site group's site, size, and last and next copy."""
     found = asyncio.run(operations.ask_sites(RunningSites(connect, datacenter), of_each_other=True))
     document = operations.sites_row(found)
     rows = document["groups"]

@@ -30,7 +30,7 @@ def time_lines(datacenter: str, status: TimeStatus) -> Iterator[str]:
     if status.is_behind and status.waits_for:
         yield f"the slowest process is {status.waits_for}"
     if waits := format_waits(status.waited_s):
-        yield f"time has waited {waits}"
+        yield f"time spent waiting: {waits}"
     if status.quiet is not None:
         yield str(status.quiet)
 

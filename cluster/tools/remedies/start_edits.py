@@ -55,7 +55,7 @@ def restart_needs_first(weakness: Weakness, file: WrittenDatacenter) -> Iterator
         vms = [specs[vm] for vm in sorted(step) if specs[vm].restart_priority not in fitting]
         changes += in_vms(file, vms, "restart_priority", priority.value)
     if waiting:
-        yield Edit("staged restarts", changes)
+        yield Edit("restarts in steps", changes)
 
 
 def _later_autostarts(weakness: Weakness, file: WrittenDatacenter) -> list[FileChange]:

@@ -48,7 +48,7 @@ def _beginning(hypothesis: Hypothesis, run: Run) -> str:
     if not period or not before:
         return ""
     at_s, what = max(before)
-    return f"it started {format_span(period[0] - at_s)} after {what}"
+    return f"the violation started {format_span(period[0] - at_s)} after {what}"
 
 
 def _largest(title: str, parts: Iterable[tuple[float, str]]) -> str:

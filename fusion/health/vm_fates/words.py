@@ -117,7 +117,7 @@ def reason_for(cause: Cause, subject: str = "", key: str = "") -> str:
     ``subject`` and ``key`` are as in a ``Wait``.
     """
     if cause is Cause.HA_OFF and key == "clusters.ha":
-        return "cluster HA is disabled"
+        return "HA is off in the cluster"
     return cause.spec.brief or cause.spec.words.format(subject)
 
 

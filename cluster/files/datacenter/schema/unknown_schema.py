@@ -52,7 +52,7 @@ class Unknowns(Entry):
     copies: Annotated[dict[Name, Whole], _CLEARABLE] = {}
     """Pools, each with its assumed number of copies. Applies until you change that number."""
     preferred_host: Names = []
-    """Hosts assumed to be the preferred host of a two-node vSAN. Applies while they come first in
+    """Hosts assumed to be the preferred host of a two-host vSAN. Applies while they come first in
     their pool's `hosts`."""
     ha: Names = []
     """Clusters where HA is assumed to be enabled. Applies until you set their `ha` key."""

@@ -145,7 +145,7 @@ def _put_preferred_first(pool: Datastore, inventory: Inventory) -> None:
     first, second = pool.hosts
     if _rank_of_domain(first) == _rank_of_domain(second):
         first.unknown.add(UnknownKind.PREFERRED_HOST)
-        inventory.assume_of(first, "the first host in a two-node vSAN is the preferred one")
+        inventory.assume_of(first, "the first host in a two-host vSAN is the preferred one")
 
 
 def _rank_of_domain(host: Host) -> int:

@@ -73,7 +73,7 @@ def _remedies(lines: Sequence[str]) -> Markup:
         for is_code, group in groupby(lines, key=lambda line: line.startswith(" "))
     ]
     is_tested = any(line.startswith(PASSES) for line in lines)
-    heading = element("h2", "Tested fix" if is_tested else "What might help")
+    heading = element("h2", "Tested fix" if is_tested else "What may help")
     return element("div", heading, parts, class_="remedies")
 
 

@@ -115,7 +115,7 @@ def _reason(failure: grpc.aio.AioRpcError) -> str:
     if failure.code() is grpc.StatusCode.DEADLINE_EXCEEDED:
         return f"did not respond within {PATIENCE_S:g} s"
     if failure.code() is grpc.StatusCode.UNAVAILABLE:
-        return "is not responding: no connection"
+        return "not responding (no connection)"
     return f"responded with an error: {failure.details()}"
 
 

@@ -57,9 +57,7 @@ def staying_down(survey: Survey) -> dict[str, str]:
             "boots, so autostart fails",
         )
     for name in survey.outlook.broken(off):
-        found[name] = (
-            f"nothing restarts {names(name, off)} after a host failure because HA is disabled"
-        )
+        found[name] = f"nothing restarts {names(name, off)} after a host failure because HA is off"
     for each in reversed(survey.findings):
         if each.harm.loses_data:
             case = each.result.case
