@@ -40,7 +40,7 @@ _SENTENCES = {
     UnknownKind.MEMORY_USED: "VM memory usage unknown, estimated in cluster {names}",
     UnknownKind.HOST_MEMORY: "{memory} used on {hosts} isn't counted: no listed VM accounts for it",
     UnknownKind.MEASURED_DOM0: "measured dom0 memory on {hosts} may include cache",
-    UnknownKind.STORAGE_MEMORY: "storage memory isn't counted: {details}; add it to dom0",
+    UnknownKind.STORAGE_MEMORY: "{details}; add it to dom0 to count it",
     UnknownKind.REPLICA_RULE: "HA rules unknown, assumed to keep {names} on hosts with a copy",
 }
 
