@@ -70,7 +70,7 @@ def test_consumed_memory_that_does_not_fit_is_refused_and_overfills(tmp_path):
         assert dc.hosts["h2"].memory_used_bytes == 72 * GIB
         assert dc.hosts["h2"].memory().mechanisms
         dc.vms["vm1"].stop()
-        words = r"4 GiB free, 12 GiB needed.*used memory counts \(memory_overcommit\)"
+        words = r"4 GiB free, 12 GiB needed.*based on used memory \(memory_overcommit\)"
         with pytest.raises(TaskFailed, match=words):
             dc.vms["vm1"].start()
 
@@ -117,9 +117,9 @@ def test_a_running_vm_grows_by_its_share_or_its_reservation(fusion, monkeypatch)
         with pytest.raises(Refused):
             vm.set(memory_reservation="9GiB")
         printing(dc, fusion, monkeypatch)
-        assert "takes 8 GiB of its host" in fusion("vm", "show", "vm1").out
-        assert "used memory counts" in fusion("cluster", "show", "used").out
-        assert "of which they use 32 GiB" in fusion("host", "memory", vm.host).out
+        assert "counts as 8 GiB on its host" in fusion("vm", "show", "vm1").out
+        assert "based on used memory" in fusion("cluster", "show", "used").out
+        assert "(32 GiB in use)" in fusion("host", "memory", vm.host).out
 
 
 @pytest.mark.parametrize(

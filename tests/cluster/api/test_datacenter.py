@@ -162,7 +162,7 @@ def test_its_record_is_replayed_with_the_same_digest(dc, tmp_path, fusion):
 
 def test_the_map_has_hosts_and_vms(dc):
     page = dc._repr_html_()
-    assert "6 of 6 VMs run" in page
+    assert "6 of 6 VMs running" in page
     assert page.index(dc.vms["web-1"].host) < page.index("web-1")
 
 

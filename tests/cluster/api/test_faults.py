@@ -52,7 +52,7 @@ def test_vms_of_a_crashed_host_run_elsewhere_and_the_host_returns(dc: Datacenter
                 "kind": "host_crash",
                 "targets": [old.name],
                 "acting": True,
-                "detail": f"{old} without power",
+                "detail": f"{old} lost power",
                 "owner_pid": None,
             }
         ]
@@ -82,11 +82,11 @@ def test_faults_begin_and_end_while_the_vrm_is_dead(dc: Datacenter) -> None:
             len(dc.vms)
         with dc.fault("load_burst", vm, percent=50) as burst:
             assert (dead.detail, burst.acting) == ("vrm is dead", True)
-        with pytest.raises(Refused, match="vrm has no living process that could hang"):
+        with pytest.raises(Refused, match="vrm has no running process to hang"):
             dc.fault("vrm_hang")
         host.crash()
     dc.wait_until(lambda: host.state == "faulty")
-    with pytest.raises(Refused, match="cna-3 has no power, and cannot be rebooted"):
+    with pytest.raises(Refused, match="cna-3 is powered off and can't be rebooted"):
         dc.fault("reboot", host)
 
 
@@ -126,7 +126,7 @@ def test_reading_leaves_no_trace(dc: Datacenter) -> None:
     assert not dc.faults
     fault = dc.fault("host_hang", "cna-1")
     before = dc.now, dc.digest
-    assert (fault.detail, fault.healed, len(dc.faults)) == ("cna-1 stands still", False, 1)
+    assert (fault.detail, fault.healed, len(dc.faults)) == ("cna-1 is hung", False, 1)
     assert dc.faults["fault-1"] == fault
     assert (dc.now, dc.digest) == before
 
@@ -134,17 +134,17 @@ def test_reading_leaves_no_trace(dc: Datacenter) -> None:
 @pytest.mark.parametrize(
     ("given", "options", "sentence"),
     [
-        (["earthquake"], {}, "kind: 'earthquake' is not a kind of fault"),
-        ([None], {}, "kind: None is not a kind of fault"),
+        (["earthquake"], {}, "kind: 'earthquake' is not a fault kind"),
+        ([None], {}, "kind: None is not a fault kind"),
         (["host_crash"], {}, "targets: host_crash needs a target; specify the host"),
-        (["host_crash", []], {}, "targets: host_crash needs one"),
+        (["host_crash", []], {}, "targets: host_crash needs a target"),
         (["host_crash", 1], {}, "targets: 1 is not a name"),
-        (["host_crash", "cna-1", "cna-9"], {}, "is not the name of any host"),
-        (["host_crash", "cna-1"], {"loss": 0.5}, "host_crash has no loss; leave it out"),
+        (["host_crash", "cna-1", "cna-9"], {}, "no host named"),
+        (["host_crash", "cna-1"], {"loss": 0.5}, "host_crash doesn't accept loss; remove it"),
         (["host_crash", "cna-1"], {"duration": True}, "duration: "),
         (["host_crash", "cna-1"], {"duration": 0}, "duration: must be above 0"),
         (["reboot", "cna-1"], {"duration": 5}, "duration: reboot has no duration"),
-        (["slow_link", "cna-1"], {}, "slow_link impairs nothing"),
+        (["slow_link", "cna-1"], {}, "slow_link has no effect"),
         (["slow_link", "cna-1"], {"latency": float("nan")}, "latency: "),
         (["slow_host", "cna-1"], {"percent": float("nan")}, "percent: "),
         (["partition", "cna-1"], {"planes": "air"}, "planes: 'air' is not a plane"),

@@ -119,15 +119,15 @@ def test_a_host_that_crashes_while_it_is_added_stays(dc: Datacenter) -> None:
 @pytest.mark.parametrize(
     ("name", "given", "sentence"),
     [
-        ("cna-1", {}, "there is a host cna-1 already"),
-        ("vrm", {}, "another party"),
-        ("a/b", {}, "is not a name"),
-        ("new", {"rack": "a b"}, "rack: 'a b' is not a name"),
-        ("new", {"cluster": "none"}, "there is no cluster"),
-        ("new", {"like": "cna-9"}, "there is no host"),
+        ("cna-1", {}, "host cna-1 already exists"),
+        ("vrm", {}, "another datacenter component"),
+        ("a/b", {}, "is not a valid name"),
+        ("new", {"rack": "a b"}, "rack: 'a b' is not a valid name"),
+        ("new", {"cluster": "none"}, "cluster 'none' not found"),
+        ("new", {"like": "cna-9"}, "host 'cna-9' not found"),
         ("new", {"cores": True}, "cores: True is not a whole number"),
         ("new", {"cores": 1, "sockets": 1}, "leaves none of"),
-        ("new", {"memory": "1GiB"}, "leaves nothing of"),
+        ("new", {"memory": "1GiB"}, "leaves none of"),
         ("new", {"memory": 64}, "did you mean 64GiB"),
         ("new", {"mhz": float("nan")}, "mhz: "),
         ("new", {"cores": 7, "sockets": 1, "numa_nodes": 2}, "divided evenly"),
@@ -175,7 +175,7 @@ def test_a_removal_keeps_pins_and_the_reserve_for_failures() -> None:
             dc.hosts[name].enter_maintenance()
         with pytest.raises(Refused, match="pinned to host cna-3"):
             dc.hosts["cna-3"].remove()
-        with pytest.raises(Refused, match="would not keep enough failover capacity"):
+        with pytest.raises(Refused, match="would not have enough failover capacity left"):
             dc.hosts["cna-2"].remove()
         dc.hosts.add("new")
         dc.hosts["cna-2"].remove()
@@ -184,7 +184,7 @@ def test_a_removal_keeps_pins_and_the_reserve_for_failures() -> None:
 def test_a_packed_host_returns_only_as_it_was() -> None:
     with Datacenter.simulate(SMALL | {"hosts_per_process": 3}) as dc:
         remove(dc.hosts["cna-2"])
-        with pytest.raises(Refused, match="add it as it was"):
+        with pytest.raises(Refused, match="add it with the same settings"):
             dc.hosts.add("cna-2", cores=12)
         assert dc.hosts.add("cna-2").state == "normal"
 

@@ -124,7 +124,7 @@ def test_black_boxes_and_clients_need_no_vrm(dc: Datacenter) -> None:
     with dc.fault("vrm_crash"):
         found = host.black_box(source="vrm")
         assert found.boxes[0].loss
-        assert "the VRM does not answer" in found.missing
+        assert "the VRM is not responding" in found.missing
         assert all(client.requests for client in dc.clients)
         with pytest.raises(Unreachable):
             dc.events.last()
@@ -209,7 +209,7 @@ def test_a_group_moves_between_two_sites() -> None:
         assert group.test().kind == "test"
         check_attributes(group.fail_over())
         assert dc.sites["lyon"].vms["web-1"].state == "running"
-        with pytest.raises(Refused, match="served by lyon already"):
+        with pytest.raises(Refused, match="already served by lyon"):
             group.fail_over()
         with pytest.raises(FusionError):
             group.discard(at="lyon")

@@ -22,7 +22,7 @@ def test_only_a_file_with_faults_gets_a_warning(
     keys: dict[str, object], expected: list[bool], caplog
 ) -> None:
     Datacenter.simulate(FILE | keys).close()
-    assert ["ignores the 'faults'" in message for message in caplog.messages] == expected
+    assert ["ignores the file's 'faults'" in message for message in caplog.messages] == expected
 
 
 def test_the_faults_of_a_second_site_count(tmp_path: Path) -> None:

@@ -29,9 +29,9 @@ def test_hosts_are_found_without_their_domain_and_keep_their_full_names(dc):
 def test_a_name_becomes_ambiguous_with_a_host_of_another_domain(dc):
     dc.hosts.add("esx-04.example.com", like="esx-01")
     for use in (lambda: dc.hosts["esx-04"], lambda: dc.vms["Müller"].migrate("esx-04")):
-        with pytest.raises(InvalidInput, match="esx-04 fits several hosts"):
+        with pytest.raises(InvalidInput, match="esx-04 matches several hosts"):
             use()
-    with pytest.raises(NotFound, match="esx-04 fits several hosts"):
+    with pytest.raises(NotFound, match="esx-04 matches several hosts"):
         dc.fault("host_crash", "esx-04")
     assert "esx-04" not in dc.hosts
     assert len(dc.hosts.matching("esx-0[4]")) == 2

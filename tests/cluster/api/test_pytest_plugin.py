@@ -83,7 +83,7 @@ def test_a_failed_test_shows_seed_and_events_and_leaves_its_record(output, fusio
 
 
 def test_mistakes_in_the_marker_are_one_sentence(output):
-    assert "marker datacenter: it has no sed, but source, seed, seeds" in output
+    assert "marker datacenter: unknown argument sed; choose from source, seed, seeds" in output
     assert "datacenter: missing.yaml cannot be read" in output
 
 

@@ -287,7 +287,7 @@ def test_commands_find_it_and_cannot_end_its_program(paused, told):
     assert told("time advance 30d --skip-quiet")["skipped_s"] > 29 * 86_400
     assert told("time").keys() == paused.time.to_dict().keys()
     assert "inside a Python program" in told("down", code=2)
-    with Datacenter.simulate(FILE) as twin, pytest.raises(Refused, match="running already"):
+    with Datacenter.simulate(FILE) as twin, pytest.raises(Refused, match="already running"):
         twin.serve_commands()
     paused.vms["web-2"].stop()
     assert told("state save now")["at_s"] == paused.now

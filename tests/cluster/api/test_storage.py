@@ -97,7 +97,7 @@ def test_limits_and_loads_are_replaced(volume: Volume) -> None:
 def test_a_handle_is_a_source_whatever_else_has_its_name(dc: Datacenter, volume: Volume) -> None:
     vm = dc.vms["web-1"]
     template = dc.templates.create("data", vm)
-    with pytest.raises(InvalidInput, match="several meanings"):
+    with pytest.raises(InvalidInput, match="is ambiguous"):
         dc.volumes.create(source="data")
     sizes = [dc.volumes.create(source=each).size_bytes for each in (volume, template, vm)]
     assert sizes == [GIB, *[dc.volumes.where(vm=vm)[0].size_bytes] * 2]
@@ -130,7 +130,7 @@ def test_figures_of_a_silent_array_are_unknown(dc: Datacenter, printed: Printed)
     with dc.fault("array_crash", "san"):
         assert (volume.allocated_bytes, snapshot.stored_bytes) == (None, None)
         assert not dc.datastores["gold"].reachable
-        with pytest.raises(FusionError, match="storage san does not answer"):
+        with pytest.raises(FusionError, match="storage san is not responding"):
             volume.reservation.to_dict()
         audit = dc.volumes.audit()
         assert not audit.agrees and [each.party for each in audit.silent] == ["san"]
@@ -139,10 +139,10 @@ def test_figures_of_a_silent_array_are_unknown(dc: Datacenter, printed: Printed)
 MISTAKES: dict[str, Callable[[Datacenter, Volume], object]] = {
     "SIZE: specify the volume size": lambda dc, it: dc.volumes.create("other"),
     "SIZE: True is not a size": lambda dc, it: dc.volumes.create("other", True),
-    "--thick: 1 is neither": lambda dc, it: dc.volumes.create("other", GIB, thick=1),
+    "--thick: 1 must be True or False": lambda dc, it: dc.volumes.create("other", GIB, thick=1),
     "size: -1 is not a size": lambda dc, it: it.resize(-1),
-    "vm: <Volume data> is no Vm": lambda dc, it: it.attach(it),
-    "source: <Host cna-1> is no Volume": lambda dc, it: it.copy_from(dc.hosts["cna-1"]),
+    "vm: expected Vm, got <Volume data>": lambda dc, it: it.attach(it),
+    "source: expected Volume, got <Host cna-1>": lambda dc, it: it.copy_from(dc.hosts["cna-1"]),
     "--total-iops: nan is not a number": lambda dc, it: it.limit(total_iops=nan),
     "--weight: 0 is not": lambda dc, it: it.limit(weight=0),
     "--read-rate: '1Gbit/s'": lambda dc, it: it.limit(read_rate="1Gbit/s"),

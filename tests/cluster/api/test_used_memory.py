@@ -53,7 +53,7 @@ def test_a_created_vm_sends_what_it_uses(dc, profile, used, gib):
 @pytest.mark.parametrize(
     ("options", "words"),
     [
-        ({"memory_used": "3GiB"}, "3 GiB is more than the VM's memory of 2 GiB"),
+        ({"memory_used": "3GiB"}, "3 GiB is more than the VM's 2 GiB of memory"),
         ({"memory_profile": "logs"}, "not a memory profile; did you mean '?log"),
         ({"memory_used": "50%", "memory": 0}, "memory"),
     ],

@@ -133,7 +133,7 @@ def test_a_host_that_escapes_a_fault_is_warned_of(dc):
         dc.hosts.add("first")
     slow = dc.fault("slow_link", "cna-1", peers=["cna-*", "first"], latency="1ms")
     for host in ("second", "third"):
-        with pytest.warns(RuntimeWarning, match=f"links of {host} are not affected by {slow.name}"):
+        with pytest.warns(RuntimeWarning, match=f"{host}'s links are not affected by {slow.name}"):
             dc.hosts.add(host)
 
 

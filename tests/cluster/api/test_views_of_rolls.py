@@ -46,7 +46,9 @@ def test_exports_and_forecasts_say_that_they_do_not_continue_it():
         task = dc.hosts.roll_maintenance("h3", work=20, wait=False)
         dc.run(5)
         [note] = present_of(dc).left_out
-        assert note.startswith("h3 is in a rolling maintenance, which is not continued")
+        assert note.startswith(
+            "h3 is in rolling maintenance, which the simulation doesn't continue"
+        )
         task.cancel()
         assert present_of(dc).left_out == ()
 

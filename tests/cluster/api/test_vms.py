@@ -255,7 +255,7 @@ def test_an_export_with_memory_goes_on_elsewhere_and_is_replayed(
     export = vm.export(tmp_path / "web.tar", memory=True)
     assert (export.vm, export.size_bytes) == ("web-1", Path(export.file).stat().st_size)
     assert_typed(export)
-    with pytest.raises(Refused, match="exists already"):
+    with pytest.raises(Refused, match="already exists"):
         vm.export(export.file)
     with Datacenter.simulate({**FILE, "storage": STORAGE}, seed=2) as other:
         with pytest.raises(FusionError, match="web-1"):
@@ -288,8 +288,8 @@ def test_a_failed_export_leaves_no_file_and_a_damaged_one_no_vm(
 
 MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "--mode: 'hard' is not one of safe, force": lambda dc, vm: vm.stop("hard"),
-    "wait: 'no' is neither": lambda dc, vm: vm.stop(wait="no"),
-    "host: <Vm web-1> is no Host": lambda dc, vm: vm.start(vm),
+    "wait: 'no' must be True or False": lambda dc, vm: vm.stop(wait="no"),
+    "host: expected Host, got <Vm web-1>": lambda dc, vm: vm.start(vm),
     "nothing to change": lambda dc, vm: vm.set(),
     "--vcpus: True is not": lambda dc, vm: vm.set(vcpus=True),
     "--memory: '4G' is not a size": lambda dc, vm: vm.set(memory="4G"),
@@ -302,18 +302,18 @@ MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "--disk: \\[1\\] is not a disk load": lambda dc, vm: vm.set(disk=[1]),
     "--guest: 'False' is not one of": lambda dc, vm: vm.set(guest=False),
     "either --nic or --gpu": lambda dc, vm: vm.attach(nic="default", gpu="a40"),
-    "port_group: <Vm web-1> is no PortGroup": lambda dc, vm: vm.attach(port_group=vm),
+    "port_group: expected PortGroup, got <Vm web-1>": lambda dc, vm: vm.attach(port_group=vm),
     "only valid with gpu": lambda dc, vm: vm.attach(nic="default", shared=True),
     "--downtime: 0 leaves no time": lambda dc, vm: vm.migrate(downtime=0),
     "--threads: 0 is not": lambda dc, vm: vm.migrate(threads=0),
     "--interval: 0 is too short": lambda dc, vm: vm.protect(interval=0),
     "name: 7 is not a name": lambda dc, vm: vm.snapshot(7),
-    "--memory: 1 is neither": lambda dc, vm: vm.snapshot("first", memory=1),
+    "--memory: 1 must be True or False": lambda dc, vm: vm.snapshot("first", memory=1),
     "--count: '2' is not": lambda dc, vm: vm.clone("copy", count="2"),
     "file: None is not a path": lambda dc, vm: vm.export(None),
     "only the command line can write to standard output": lambda dc, vm: vm.export("-"),
     "--percent: 101 is over": lambda dc, vm: dc.vms.create("db", percent=101),
-    "--start: 'yes' is neither": lambda dc, vm: dc.vms.create("db", start="yes"),
+    "--start: 'yes' must be True or False": lambda dc, vm: dc.vms.create("db", start="yes"),
     "'=a': expected NAME": lambda dc, vm: dc.vms.import_("web.tar", network="=a"),
     "missing.tar cannot be read": lambda dc, vm: dc.vms.import_("missing.tar"),
     "source: 1 is not a name": lambda dc, vm: dc.templates.create("image", 1),
@@ -331,11 +331,11 @@ def test_bad_input_sends_nothing(dc: Datacenter, vm: Vm) -> None:
 def test_the_vrm_refuses_with_its_sentence(dc: Datacenter, vm: Vm) -> None:
     with pytest.raises(Refused, match="running"):
         vm.delete()
-    with pytest.raises(NotFound, match="there is no host 'cna-9'"):
+    with pytest.raises(NotFound, match="host 'cna-9' not found"):
         vm.migrate("cna-9")
     with pytest.raises(NotFound, match="there is no snapshot 'first'"):
         vm.snapshots["first"]
-    with pytest.raises(InvalidInput, match="0 clones are not possible"):
+    with pytest.raises(InvalidInput, match="count: must be from 1 to 1000, not 0"):
         vm.clone("copy", count=0)
 
 

@@ -89,23 +89,29 @@ def test_thresholds_are_changed_one_by_one(fusion: Fusion) -> None:
 @pytest.mark.parametrize(
     ("words", "answer"),
     [
-        ("show 99", "there is no alarm 99"),
-        (f"show {2**63 - 1}", "there is no alarm 9223372036854775807"),
+        ("show 99", "alarm 99 not found"),
+        (f"show {2**63 - 1}", "alarm 9223372036854775807 not found"),
         (f"show {2**63}", "9223372036854775808 is out of range; must be between"),
         (f"clear {2**70}", "is out of range; must be between"),
         (f"list --last {2**32}", "4294967296 is out of range; must be between"),
-        ("acknowledge 1 99", "there is no alarm 99"),
-        ("acknowledge 1 2", "alarm 2 (vm.held) is cleared already"),
-        ("clear 2", "alarm 2 (vm.held) is cleared already"),
-        ("clear", "SERIAL: name alarms, or give --all"),
-        ("clear 1 --all", "SERIAL: name alarms, or give --all"),
+        ("acknowledge 1 99", "alarm 99 not found"),
+        ("acknowledge 1 2", "alarm 2 (vm.held) is already cleared"),
+        ("clear 2", "alarm 2 (vm.held) is already cleared"),
+        ("clear", "SERIAL: specify one or more alarms, or use --all"),
+        ("clear 1 --all", "SERIAL: specify one or more alarms, or use --all"),
         ("list --level high", "--level: 'high' is not one of critical, major, minor, warning"),
-        ("threshold --major 80", "ALARM: name the alarm"),
+        ("threshold --major 80", "ALARM: specify the alarm"),
         ("threshold host.dead --major 80", "there is no usage alarm 'host.dead'"),
         ("threshold host.cpu-usage --major lots", "--major: 'lots' is not a percentage"),
-        ("threshold host.cpu-usage --major 101", "major: 101 is not above 0 and at most 100"),
-        ("threshold host.cpu-usage --major 70 --minor 80", "not below the limit of major, 70 %"),
-        ("threshold host.cpu-usage --offset 11", "offset: 11 is not between 0 and 10 per cent"),
+        (
+            "threshold host.cpu-usage --major 101",
+            "major: must be above 0 and at most 100 percent, not 101",
+        ),
+        (
+            "threshold host.cpu-usage --major 70 --minor 80",
+            "must be below the major threshold of 70 %",
+        ),
+        ("threshold host.cpu-usage --offset 11", "offset: 11 is not between 0 and 10 percent"),
     ],
 )
 def test_mistakes_change_nothing(fusion: Fusion, words: str, answer: str) -> None:
@@ -167,7 +173,7 @@ def test_receivers_of_a_datacenter_file_get_what_they_have_not_got() -> None:
 
 def test_forwarding_needs_a_receiver(fusion: Fusion) -> None:
     refused = fusion("alarm", "forward")
-    assert (refused.code, "name a receiver" in refused.err) == (2, True)
+    assert (refused.code, "specify a receiver" in refused.err) == (2, True)
 
 
 def test_the_status_counts_the_active_alarms(fusion: Fusion) -> None:

@@ -20,10 +20,10 @@ def test_a_name_is_needed_only_among_several_pairs() -> None:
 @pytest.mark.parametrize(
     ("arrays", "name", "error", "sentence"),
     [
-        ((ONE, TWO), None, InvalidInput, "have a standby; name one of them"),
-        ((ONE, SINGLE), "single", Refused, "array single has no standby; write"),
-        ((SINGLE,), None, Refused, "no array has a standby; write"),
-        ((ONE,), "one-a", NotFound, "no array is called 'one-a'; this datacenter has one"),
+        ((ONE, TWO), None, InvalidInput, "have a standby; specify one of them"),
+        ((ONE, SINGLE), "single", Refused, "array single has no standby; add"),
+        ((SINGLE,), None, Refused, "no array has a standby; add"),
+        ((ONE,), "one-a", NotFound, "there is no array 'one-a'; this datacenter has one"),
     ],
 )
 def test_other_choices_are_refused(

@@ -49,7 +49,7 @@ def check_several(folder: Path) -> None:
     of_a_branch = command("replay", f"{folder}/out/1", "--until", "15s", "--then", "start web-01")
     assert of_a_branch.code == 0, of_a_branch.err
     assert "digest" not in of_a_branch.err
-    assert "1 VM in another state at the end: web-01 (stopped → " in of_a_branch.out
+    assert "1 VM in a different state at the end: web-01 (stopped → " in of_a_branch.out
 
 
 def test_several_branches_are_compared_and_recorded(tmp_path: Path) -> None:
@@ -93,16 +93,16 @@ def test_problems_of_a_branch_are_its_result() -> None:
         ("--out x", "specify a change"),
         (
             "--then|stop web-01",
-            "--until: name the time at which the branch begins, for example --until 55s",
+            "--until: specify when the branch starts, for example --until 55s",
         ),
         (
             "--until 20s --then|stop web-01",
-            "--until: the recorded run ends at 20s; name",
+            "--until: the recorded run ends at 20s; choose",
         ),
         ("--until soon --then|stop web-01", "--until: 'soon' is not a duration"),
-        ("--until 5s --then|stop web-1", "'web-1' is not the name of any VM; did you mean web-01?"),
+        ("--until 5s --then|stop web-1", "no VM named 'web-1'; did you mean web-01?"),
         ("--until 5s --then|", "a branch needs a change"),
-        ("--without|host_crash cna-01", "there is no host_crash of cna-01 in this run"),
+        ("--without|host_crash cna-01", "there is no host_crash on cna-01 in this run"),
     ],
 )
 def test_mistakes_are_refused_at_once(
@@ -120,4 +120,4 @@ def test_a_folder_with_files_is_left_alone(fusion: Fusion, tmp_path: Path) -> No
     change = ("--until", "5s", "--then", "stop web-01")
     said = fusion("replay", RECORD, *change, "--out", str(tmp_path))
     assert said.code == 2
-    assert "not empty, and nothing is overwritten" in said.err
+    assert "not empty, and won't be overwritten" in said.err

@@ -84,7 +84,7 @@ def test_a_dry_run_shows_whom_it_would_strike_and_touches_nothing(
     source = written(folder)
     said = fusion("chaos", "run", source, "--dry-run")
     assert said.code == 0
-    assert "at 2s for 6s: host_crash of cna-01, chosen at random out of 3\n" in said.out
+    assert "at 2s for 6s: host_crash on cna-01, chosen at random out of 3\n" in said.out
     assert "blast radius:\n  1 host: cna-01\n" in said.out
     assert (
         "  and up to 4 VMs, depending on which are running on these hosts at the time\n"
@@ -99,14 +99,14 @@ def test_a_dry_run_shows_whom_it_would_strike_and_touches_nothing(
 def test_whom_a_dry_run_cannot_know_it_describes(fusion: Fusion, folder: Path) -> None:
     fault = {**EXPERIMENT["faults"][0], "targets": {"host_of": "web-02"}}
     said = fusion("chaos", "run", written(folder, faults=[fault]), "--dry-run")
-    assert "host_crash of the host running web-02 at the time\n" in said.out
+    assert "host_crash on the host running web-02 at the time\n" in said.out
     assert "blast radius:\n  3 hosts: cna-01, cna-02, cna-03\n" in said.out
 
 
 def test_a_dry_run_names_the_peers(fusion, folder):
     fault = {"kind": "partition", "targets": "cna-01", "peers": ["cna-02", "vrm"]}
     said = fusion("chaos", "run", written(folder, faults=[fault]), "--dry-run")
-    assert "partition of cna-01 (peers cna-02, vrm)" in said.out
+    assert "partition on cna-01 (peers cna-02, vrm)" in said.out
 
 
 def test_a_run_is_judged_told_and_written_down(fusion: Fusion, folder: Path) -> None:
@@ -236,7 +236,7 @@ def test_an_interrupted_run_ends_soon_and_says_so(
 
     evidence = carry_out(replace(load(written(folder)), is_exact=is_exact), interrupted=interrupted)
     assert evidence.verdict.judgement is Judgement.ABORTED
-    assert evidence.verdict.why.startswith("It was interrupted")
+    assert evidence.verdict.why.startswith("The run was interrupted")
     assert len([line for line in lines_of(evidence, EMPTY) if "could not be measured" in line]) == 0
 
 
@@ -410,9 +410,12 @@ def test_each_option_of_experiments_is_refused_for_a_running_datacenter(
         (["run", "a-noisy-neighbour", "--speed", "2"], "--speed: requires --world live"),
         (
             ["run", "a-noisy-neighbour", "--world", "live", "--speed", "0"],
-            "speed: 0 is not possible",
+            "speed: 0 is not valid",
         ),
-        (["run", "small.yaml"], "small.yaml is a datacenter file; an experiment names it by"),
+        (
+            ["run", "small.yaml"],
+            "small.yaml is a datacenter file; refer to it from an experiment with",
+        ),
         (
             ["run", "a-noisy-neighbour", "--jobs", "2"],
             "--jobs: requires --seeds A..B or --remedies",

@@ -155,7 +155,7 @@ def test_a_workload_is_shown_as_a_phrase(
 
 
 def test_brackets_in_what_is_shown_are_no_markup(served: ServedVrm, fusion: Fusion) -> None:
-    assert "host cna-02 [r1] is silent" in fusion("events").out
+    assert "host cna-02 [r1] is not responding" in fusion("events").out
 
 
 def test_an_order_waits_and_says_where_the_vm_is(served: ServedVrm, fusion: Fusion) -> None:
@@ -196,10 +196,10 @@ def test_the_host_of_a_start_reaches_the_vrm(served: ServedVrm, fusion: Fusion) 
 
 
 def test_a_failed_task_exits_1_with_its_reason(served: ServedVrm, fusion: Fusion) -> None:
-    served.vrm.fail_with = "no host of cluster production fits: 2 lack memory"
+    served.vrm.fail_with = "no suitable host in cluster production: 2 lack memory"
     said = fusion("vm", "start", "web-02", "--json")
     assert said.code == 1
-    assert said.err == "error: web-02: no host of cluster production fits: 2 lack memory\n"
+    assert said.err == "error: web-02: no suitable host in cluster production: 2 lack memory\n"
     assert said.document["tasks"][0]["status"] == "failed"
     assert said.document["error"]["kind"] == "task-failed"
 
@@ -208,8 +208,8 @@ def test_a_refused_order_changes_nothing_and_exits_2(served: ServedVrm, fusion: 
     said = fusion("vm", "start", "web-01", "--json")
     assert said.code == 2
     assert said.document["error"]["kind"] == "refused"
-    assert "web-01 is running" in said.document["error"]["message"]
-    assert said.err.startswith("error: VM web-01 is running")
+    assert "web-01 while it is running" in said.document["error"]["message"]
+    assert said.err.startswith("error: can't start VM web-01 while it is running")
 
 
 def test_where_one_of_several_is_refused_the_others_are_carried_out(
@@ -257,7 +257,7 @@ def test_create_asks_which_of_several_clusters(served: ServedVrm, fusion: Fusion
     said = fusion("vm", "create", "new-01")
     assert said.code == 2
     assert (
-        "--cluster: the datacenter has several clusters; give one of production, testing"
+        "--cluster: the datacenter has several clusters; specify one of production, testing"
         in said.err
     )
 
@@ -293,35 +293,35 @@ def test_a_size_is_changed_now_or_at_the_next_restart(served: ServedVrm, fusion:
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (("vm", "start", "nope"), "there is no VM nope; did you mean web-01?"),
-        (("vm", "show", "nope"), "there is no VM nope"),
-        (("vm", "create", "web-01"), "there is a VM web-01 already"),
+        (("vm", "start", "nope"), "VM nope not found; did you mean web-01?"),
+        (("vm", "show", "nope"), "VM nope not found"),
+        (("vm", "create", "web-01"), "VM web-01 already exists"),
         (("vm", "create", "x", "--memory", "lots"), "--memory: 'lots' is not a size"),
         (("vm", "create", "x", "--mhz", "fast"), "--mhz: 'fast' is not a frequency"),
         (("vm", "create", "x", "--boot", "soon"), "--boot: 'soon' is not a duration"),
         (("vm", "create", "x", "--percent", "101"), "'--percent'"),
         (("vm", "create", "x", "--percent", "nan"), "'--percent'"),
-        (("vm", "create", "x", "--percent", "12,5"), "'12,5' has a comma; write 12.5"),
+        (("vm", "create", "x", "--percent", "12,5"), "'12,5' contains a comma; use 12.5"),
         (("vm", "create", "x", "--vcpus", "0"), "'--vcpus'"),
-        (("vm", "set", "web-01"), "nothing to change: give --cpu-shares"),
+        (("vm", "set", "web-01"), "nothing to change: pass --cpu-shares"),
         (
             ("vm", "set", "web-01", "--auto-scale", "8..2"),
             "--auto-scale: 8..2 is not a valid range",
         ),
         (("vm", "set", "web-01", "--guest", "beos"), "--guest: 'beos' is not one of linux"),
-        (("vm", "attach", "web-01"), "give either --nic or --gpu"),
-        (("vm", "attach", "web-01", "--nic", "a", "--gpu", "b"), "give either --nic or --gpu"),
+        (("vm", "attach", "web-01"), "specify either --nic or --gpu"),
+        (("vm", "attach", "web-01", "--nic", "a", "--gpu", "b"), "specify either --nic or --gpu"),
         (("vm", "set", "web-01", "--cpu-limit", "0"), "--cpu-limit: a limit must be above 0 MHz"),
         (("vm", "set", "web-01", "--cpu-shares", "0"), "'--cpu-shares'"),
         (("vm", "stop", "web-01", "--mode", "gently"), "'--mode': 'gently' is not one of"),
         (("vm", "start"), "Missing argument"),
         (("vm", "strat", "web-01"), "No such command 'strat'"),
         (("status", "--jsn"), "No such option"),
-        (("host", "show", "cna-99"), "there is no host cna-99"),
-        (("cluster", "show", "nope"), "there is no cluster nope"),
-        (("task", "show", "t-000099"), "there is no task t-000099"),
-        (("task", "watch", "t-000099"), "there is no task t-000099"),
-        (("task", "cancel", "t-000099"), "there is no task t-000099"),
+        (("host", "show", "cna-99"), "host cna-99 not found"),
+        (("cluster", "show", "nope"), "cluster nope not found"),
+        (("task", "show", "t-000099"), "task t-000099 not found"),
+        (("task", "watch", "t-000099"), "task t-000099 not found"),
+        (("task", "cancel", "t-000099"), "task t-000099 not found"),
         (("events", "--last", "-1"), "'--last'"),
         (("status", "-d", "other"), "datacenter other is not running"),
         (("down", "-d", "other"), "datacenter other is not running"),
@@ -403,7 +403,7 @@ def test_a_vrm_that_does_not_answer(
     assert said.code == 1
     assert said.document["error"]["kind"] == "unreachable"
     address = f"127.0.0.1:{served.port}"
-    assert f"the VRM of demo at {address} does not answer; see {tmp_path}/run-1" in said.err
+    assert f"the VRM of demo at {address} is not responding; see {tmp_path}/run-1" in said.err
 
 
 def test_a_damaged_record_is_named(

@@ -297,7 +297,7 @@ def test_a_gateway_that_keeps_silent(
     replace(run, addresses={**run.addresses, GATEWAY: "127.0.0.1:1"}).save()
     said = fusion("client", "list", "--json")
     assert (said.code, said.document["error"]["kind"]) == (1, "unreachable")
-    assert "the gateway of demo at 127.0.0.1:1 does not answer" in said.err
+    assert "the gateway of demo at 127.0.0.1:1 is not responding" in said.err
     said = fusion("failover", "list", "--json")
     assert (said.code, said.document["failovers"][0]["client"]) == (0, None)
     assert "client gaps are unknown" in said.err

@@ -43,7 +43,7 @@ class FakeTransfers(VmTransfersServicer):
         yield pb.TransferPiece(task=TASK)
         yield pb.TransferPiece(vm=pb.ExportedVm(spec=common_pb2.VmSpec(name="web")))
         if request.vm == "broken":
-            raise FusionError("array san-1 does not answer")
+            raise FusionError("array san-1 is not responding")
         yield pb.TransferPiece(end=pb.TransferEnd())
 
     @unary
@@ -83,7 +83,7 @@ def test_a_file_is_replaced_only_on_request(fusion: Fusion, tmp_path: Path) -> N
     file.write_text("mine")
     said = fusion("vm", "export", "web", "web.vm")
     assert (said.code, file.read_text()) == (2, "mine")
-    assert "replace it with --force" in said.err
+    assert "use --force to replace it" in said.err
     assert fusion("vm", "export", "broken", "web.vm", "--force").code == 1
     assert file.read_text() == "mine"
     document = fusion("vm", "export", "web", "web.vm", "--force", "--json").document
@@ -94,15 +94,15 @@ def test_a_file_is_replaced_only_on_request(fusion: Fusion, tmp_path: Path) -> N
 @pytest.mark.parametrize(
     ("arguments", "problem"),
     [
-        (("export", "broken", "new.vm"), "error: array san-1 does not answer"),
+        (("export", "broken", "new.vm"), "error: array san-1 is not responding"),
         (("export", "web", "new.vm", "--memory"), "VM web is stopped"),
         (("export", "web", "."), "is a folder"),
-        (("export", "web", "none/new.vm"), "there is no folder"),
-        (("export", "web", "/dev/full"), "the disk is full; free space"),
+        (("export", "web", "none/new.vm"), "none doesn't exist; create it"),
+        (("export", "web", "/dev/full"), "the disk is full; free up space"),
         (("import", "."), "is a folder"),
         (("import", "new.vm"), "No such file"),
         (("import", "text"), "is not an exported VM"),
-        (("import", "text", "--datastore", "=x"), "write NAME, or OLD=NAME"),
+        (("import", "text", "--datastore", "=x"), "expected NAME or OLD=NAME"),
     ],
 )
 def test_mistakes_leave_no_file(

@@ -69,7 +69,7 @@ def test_drs_set_needs_no_name_for_the_only_cluster(serve, fusion):
 def test_drs_set_changes_nothing_if_it_cannot_tell_which_cluster(serve, fusion):
     serve({"name": "lab"}, {"name": "test"})
     said = fusion("drs", "set", "--automation", "manual")
-    assert (said.code, said.err) == (2, "error: cluster: name one of lab, test\n")
+    assert (said.code, said.err) == (2, "error: cluster: specify one of lab, test\n")
     clusters = fusion("drs", "show", "--json").document["clusters"]
     assert [each["drs"]["automation"] for each in clusters] == ["off", "off"]
 

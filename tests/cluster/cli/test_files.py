@@ -40,7 +40,7 @@ def test_vms_without_room_are_named(tmp_path: Path, capsys: pytest.CaptureFixtur
     captured = capsys.readouterr()
     (lacking,) = json.loads(captured.out)["without_room"]
     assert lacking["vms"] == ["v-3"]
-    assert captured.err.startswith("warning: v-3 will not start: no host of cluster")
+    assert captured.err.startswith("warning: v-3 will not start: no suitable host in cluster")
 
 
 def test_protected_vms_without_room_for_a_standby_are_named(
@@ -51,7 +51,7 @@ def test_protected_vms_without_room_for_a_standby_are_named(
     assert run(["validate", str(file), "--json"]) == 0
     captured = capsys.readouterr()
     assert json.loads(captured.out)["without_room"] == []
-    assert "v-2, v-3 will have no standby: no host of cluster" in captured.err
+    assert "v-2, v-3 won't get a standby: no suitable host in cluster" in captured.err
 
 
 def test_a_policy_that_cannot_be_made_leaves_a_file_valid(
@@ -96,7 +96,9 @@ def test_an_experiment_is_told_from_a_datacenter(
     assert run(["validate", str(file), "--json"]) == 2
     mistakes = json.loads(capsys.readouterr().out)["error"]["mistakes"]
     assert [each.partition(":")[0] for each in mistakes] == ["hypotheses[0]", "faults"]
-    assert mistakes[0].startswith("hypotheses[0]: hosts_norml is not a known figure; did you mean")
+    assert mistakes[0].startswith(
+        "hypotheses[0]: hosts_norml is not a known measurement; did you mean"
+    )
 
 
 def test_a_file_that_is_not_there(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -173,10 +175,10 @@ vms:
     assert [vm.spec.vcpu_mhz for vm in load(str(file)).vms] == [2100, 2100, 2100, 500, 2600]
     assert run(["validate", str(file)]) == 0
     assert [line.partition(" per ")[0] for line in capsys.readouterr().err.splitlines()] == [
-        "note: no mhz is given for b1; assuming 2.6 GHz",
-        "note: no mhz is given for web1 to web2, db; assuming 2.1 GHz",
-        "note: no mhz is given for test; assuming 2.6 GHz",
-        "note: no link is given for network cards of b1; assuming 10 Gbit/s",
+        "note: mhz isn't set for b1; assuming 2.6 GHz",
+        "note: mhz isn't set for web1 to web2, db; assuming 2.1 GHz",
+        "note: mhz isn't set for test; assuming 2.6 GHz",
+        "note: link isn't set for NICs on b1; assuming 10 Gbit/s",
     ]
 
 

@@ -41,15 +41,15 @@ def test_each_vm_and_service_has_a_line(
     show(FOUND)
     lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
     assert lines == [
-        "host_crash of cna-03, until healed, simulated from the current state:",
+        "host_crash on cna-03, until healed, simulated from the current state:",
         "VM ON RESTARTS ON RUNNING AFTER DOWNTIME",
         "web-03 cna-03 cna-05 12.3 s 12.4 s",
         "db-03 cna-03 - - until healed",
-        "db-03: already down: no host with room for db-03",
-        "web-03 takes the longest: 12s boot of web-03",
+        "db-03: already down: no host has room for db-03",
+        "web-03 takes the longest: 12s booting web-03",
         "restart times can vary by ±1.0 s",
         "service shop: down until the fault is healed (all db-*)",
-        "why: no host with room for db-03",
+        "why: no host has room for db-03",
         "service site: down for 1.5 s (web)",
     ]
 
@@ -72,5 +72,5 @@ def test_vms_that_stay_down_for_one_cause_share_a_line(capsys: pytest.CaptureFix
     *_, row, shared, own, service = capsys.readouterr().out.splitlines()
     assert "stays down" in row
     assert shared == "a, b, c, d, e and 5 more: no HA for these VMs (vms.ha)"
-    assert own == "db-03: no host with room for db-03"
+    assert own == "db-03: no host has room for db-03"
     assert service == "service shop: down even after the fault is healed (all db-*)"

@@ -25,7 +25,7 @@ class FakeClusters(GuestClustersServicer):
     @unary
     async def SwitchGuestCluster(self, request):
         if not request.to:
-            raise Refused(f"guest cluster {request.name} has no standby now")
+            raise Refused(f"guest cluster {request.name} currently has no standby")
         return orders(request.to, "db-1")
 
 
@@ -51,4 +51,4 @@ def test_a_switch_names_the_active_member_or_the_reason_against_it(fusion):
     switched = fusion("guest-cluster", "switch", "orders", "--to", "db-2")
     assert (switched.code, switched.out) == (0, "orders: db-2 is active\n")
     refused = fusion("guest-cluster", "switch", "orders")
-    assert refused.code and "has no standby now" in refused.err
+    assert refused.code and "currently has no standby" in refused.err

@@ -94,14 +94,14 @@ def test_no_wait_names_the_task(served: ServedVrm, fusion: Fusion) -> None:
 
 
 def test_a_task_that_fails_exits_1_with_its_reason(served: ServedVrm, fusion: Fusion) -> None:
-    served.vrm.fail_with = "host cna-01 has power, but its agent never made itself known"
+    served.vrm.fail_with = "host cna-01 is powered on, but its agent never registered"
     said = fusion("host", "on", "cna-01")
     assert said.code == 1
-    assert "never made itself known" in said.err
+    assert "never registered" in said.err
 
 
 def test_a_refusal_exits_2_with_the_way_out(served: ServedVrm, fusion: Fusion) -> None:
-    served.vrm.refuse_with = "host cna-01 holds VMs (web-01); stop them first"
+    served.vrm.refuse_with = "host cna-01 still has VMs (web-01); stop them first"
     said = fusion("host", "off", "cna-01")
     assert said.code == 2
     assert "stop them first" in said.err
@@ -123,7 +123,7 @@ def test_two_ways_with_vms_contradict_each_other(served: ServedVrm, fusion: Fusi
     for two in (("--shut-down", "--force"), ("--migrate", "--force"), ("--migrate", "--shut-down")):
         said = fusion("host", "off", "cna-01", *two)
         assert said.code == 2
-        assert "give one of them" in said.err
+        assert "use only one of" in said.err
     assert served.vrm.orders == []
 
 
@@ -229,7 +229,7 @@ def test_nodes_and_cpus_replace_each_other(served: ServedVrm, fusion: Fusion) ->
     ("option", "cpus", "explanation"),
     [
         ("--cpus", "4", "physical host CPU 4; for 4 vCPUs, use '--vcpus 4'"),
-        ("--cpus", "0-1", "physical host CPUs 0-1; the number of vCPUs is --vcpus"),
+        ("--cpus", "0-1", "physical host CPUs 0-1; use --vcpus to set the number of vCPUs"),
         ("--cpus", "auto", ""),
         ("--pin-cpus", "4", ""),
     ],
@@ -245,12 +245,12 @@ def test_cpus_is_told_apart_from_a_number_of_vcpus(
 @pytest.mark.parametrize(
     ("options", "mistake"),
     [
-        (["--pin-cpus", "1", "--cpus", "1"], "--pin-cpus, --cpus: both mean the same"),
+        (["--pin-cpus", "1", "--cpus", "1"], "--pin-cpus, --cpus: these are the same option"),
         (["--cpus", "1.5"], "--vcpus"),
-        (["--numa", "left"], "--numa: 'left' is not a list of numbers; write for example 0-3,8"),
-        (["--numa", "99"], "--numa: 99 is too large; numbers begin at 0 and end at 63"),
-        (["--numa", "0", "--cpus", "1"], "--numa, --cpus: give only one"),
-        (["--virtual-nodes", "0"], "--virtual-nodes: '0' is not a number of nodes; write 2"),
+        (["--numa", "left"], "--numa: 'left' is not a list of numbers; use the form 0-3,8"),
+        (["--numa", "99"], "--numa: 99 is too large; must be from 0 to 63"),
+        (["--numa", "0", "--cpus", "1"], "--numa, --cpus: use only one"),
+        (["--virtual-nodes", "0"], "--virtual-nodes: '0' is not a number of nodes, such as 2"),
         (["--cpus", ""], "--cpus: '' is not a list of numbers"),
     ],
 )

@@ -39,7 +39,7 @@ def test_a_workbook_without_hosts_writes_nothing(
     sheets = {"vInfo": [["VM", "CPUs", "Memory"], ["web", 1, 1024]], "vHost": [header]}
     source, file = write_workbook(tmp_path / "estate.xlsx", sheets), tmp_path / "estate.yaml"
     assert run(["import", str(source), str(file)]) == 2
-    assert "vHost: there is no host below the header" in capsys.readouterr().err
+    assert "vHost: no hosts found below the header" in capsys.readouterr().err
     assert not file.exists()
 
 

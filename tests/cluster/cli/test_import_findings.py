@@ -36,14 +36,14 @@ def test_a_sound_estate_is_told_so(tmp_path, fusion):
 def test_a_cluster_without_room_for_a_failure_is_found(tmp_path, fusion):
     export = vsphere_export(tmp_path, [LARGE, LARGE, LARGE | {"Host": "h2"}], {}, hosts=2)
     (finding,) = found(fusion, export)
-    assert finding.startswith("c could not tolerate a host failure")
+    assert finding.startswith("c can't tolerate a host failure")
 
 
 def test_running_vms_without_ha_are_counted(tmp_path, fusion):
     without = SMALL | {"HA Restart Priority": "disabled"}
     vms = [SMALL, without, without, without | {"Powerstate": "poweredOff"}]
     (finding,) = found(fusion, vsphere_export(tmp_path, vms, {}))
-    assert finding.startswith("2 of 3 VMs have no HA")
+    assert finding.startswith("2 of 3 VMs are not protected by HA")
 
 
 def test_a_cluster_with_ha_off_is_named(tmp_path, fusion):

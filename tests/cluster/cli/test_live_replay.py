@@ -52,7 +52,7 @@ def test_a_datacenter_can_be_repeated_after_its_end(run: Path, fusion: Fusion) -
     said = fusion("replay", "lab")
     assert said.code == 0, said.err
     assert "lab: replayed 1m20s, with 1 request, 1 fault" in said.out
-    assert "as in the live datacenter, 4 VMs ended on the same hosts" in said.out
+    assert "4 VMs ended up on the same hosts as in the live datacenter" in said.out
     assert fusion("replay", str(run), "--json").document["live"] == {
         "vms": 4,
         "elsewhere": [],
@@ -80,7 +80,7 @@ def test_a_branch_is_recorded_with_the_repetition(run: Path, tmp_path: Path) -> 
     assert (out / "unchanged" / "picture.json").is_file()
     assert '"shown": ["unchanged", "b"]' in (out / "run.html").read_text("utf-8")
     (branch,) = json.loads((out / "report.json").read_text("utf-8"))["branches"]
-    assert branch["events"][0]["text"] == "fault host_crash of cna-02 begins"
+    assert branch["events"][0]["text"] == "fault host_crash on cna-02 begins"
 
 
 def test_vms_that_ended_elsewhere_are_named_with_causes(run: Path, fusion: Fusion) -> None:
@@ -90,8 +90,11 @@ def test_vms_that_ended_elsewhere_are_named_with_causes(run: Path, fusion: Fusio
         store.commit()
     said = fusion("replay", str(run))
     assert said.code == 0
-    assert "1 of 4 VMs ended elsewhere than in the live datacenter" in said.out
-    sentence = r"web-01: on cna-09, repeated on cna-0\d; last task vm.failover at 5\d\.\d s"
+    assert "1 of 4 VMs ended up on different hosts than in the live datacenter" in said.out
+    sentence = (
+        r"web-01: on cna-09 in the live run, on cna-0\d in the replay; "
+        r"last task vm.failover at 5\d\.\d s"
+    )
     assert re.search(sentence, said.out), said.out
     assert "MigrateVm web-01 at 30.0 s succeeded, unlike in the live datacenter" in said.out
 
@@ -109,7 +112,7 @@ def test_a_datacenter_that_has_not_started_is_refused(run: Path, fusion: Fusion)
         store.commit()
     said = fusion("replay", str(run))
     assert said.code == 2
-    assert "the VRM of lab has not started, so there is nothing to repeat" in said.err
+    assert "the VRM of lab has not started, so there is nothing to replay" in said.err
 
 
 def test_lost_requests_are_counted(run: Path, fusion: Fusion) -> None:
@@ -121,7 +124,7 @@ def test_lost_requests_are_counted(run: Path, fusion: Fusion) -> None:
         store.commit()
     said = fusion("replay", str(run))
     assert "1 request could not be logged" in said.out
-    assert "the requests before 30.0 s were deleted for lack of room" in said.out
+    assert "requests before 30.0 s were deleted to save space" in said.out
 
 
 def test_an_unknown_name_is_refused(home: Path, fusion: Fusion) -> None:

@@ -148,7 +148,7 @@ def test_show_takes_a_number_or_a_vm(served, fusion, wanted, number):
     [
         ("7", "there is no migration 7"),
         ("web-02", "VM web-02 has no migrations"),
-        ("web-9", "there is no VM web-9"),
+        ("web-9", "VM web-9 not found"),
     ],
 )
 def test_show_names_what_it_cannot_find(served, fusion, wanted, sentence):
@@ -213,10 +213,10 @@ def test_no_wait_names_the_task(served: ServedVrm, fusion: Fusion) -> None:
 
 
 def test_a_vm_that_stays_is_a_failure_with_its_reason(served: ServedVrm, fusion: Fusion) -> None:
-    served.vrm.fail_with = "cna-02 died before the hand-over; the VM goes on at cna-01"
+    served.vrm.fail_with = "cna-02 died before the handover; the VM keeps running on cna-01"
     said = fusion("vm", "migrate", "web-01", "--json")
     assert said.code == 1
-    assert "cna-02 died before the hand-over" in said.err
+    assert "cna-02 died before the handover" in said.err
     assert said.document["migrations"][0]["source"] == "cna-01"
 
 
@@ -224,14 +224,14 @@ def test_a_vm_that_stays_is_a_failure_with_its_reason(served: ServedVrm, fusion:
     ("words", "sentence"),
     [
         (("web-02",), "VM web-02 is not running, so it cannot be migrated"),
-        (("web-9",), "there is no VM web-9"),
+        (("web-9",), "VM web-9 not found"),
         (("web-01", "--compression", "gzip"), "'--compression': 'gzip' is not one of"),
         (("web-01", "--downtime", "0"), "--downtime: 0 leaves no time to send the last pages"),
         (("web-01", "--downtime", "soon"), "--downtime: 'soon' is not a duration"),
         (("web-01", "--threads", "0"), "'--threads'"),
         (("web-01", "--rounds", "0"), "'--rounds'"),
         (("web-01", "--no-convergence", "wait"), "'--no-convergence'"),
-        (("web-9", "--dry-run"), "there is no VM web-9"),
+        (("web-9", "--dry-run"), "VM web-9 not found"),
     ],
 )
 def test_bad_input_exits_2_and_changes_nothing(
@@ -264,10 +264,10 @@ def test_a_dry_run_shows_checks_and_forecast_and_orders_nothing(
 def test_a_dry_run_of_what_would_be_refused_exits_2_with_each_reason(
     served: ServedVrm, fusion: Fusion, destination: str
 ) -> None:
-    served.vrm.plan = a_plan("it has the GPU t4-1 of cna-01", destination=destination)
+    served.vrm.plan = a_plan("it uses its host's t4-1 GPU", destination=destination)
     said = fusion("vm", "migrate", "web-01", "--dry-run")
     assert said.code == 2
-    assert said.err == ("error: VM web-01 cannot be migrated: it has the GPU t4-1 of cna-01\n")
+    assert said.err == ("error: VM web-01 cannot be migrated: it uses its host's t4-1 GPU\n")
     assert "failed" in said.out
     as_json = fusion("vm", "migrate", "web-01", "--dry-run", "--json")
     assert as_json.code == 2

@@ -89,7 +89,7 @@ def test_subnets_change_under_their_ports(fusion: Fusion) -> None:
 
 def test_switches_share_the_network_cards_of_hosts(fusion: Fusion) -> None:
     switch = ("net", "switch")
-    assert "switch production has all network cards" in fusion(*switch, "add", "backup").err
+    assert "switch production uses all host NICs" in fusion(*switch, "add", "backup").err
     fusion(*switch, "set", "production", "--uplinks", "eth0")
     row = fusion(*switch, "add", "backup", "--uplinks", "eth1", "--bonding", "balanced", "--json")
     assert row.document["bonding"] == "balanced"
@@ -100,7 +100,7 @@ def test_switches_share_the_network_cards_of_hosts(fusion: Fusion) -> None:
     }
     assert sum(each["ports"] for each in uplinks) == 3
     fusion("net", "port-group", "add", "night", "--vlan", "7", "--switch", "backup")
-    assert "it has port group night" in fusion(*switch, "remove", "backup").err
+    assert "it still has port group night" in fusion(*switch, "remove", "backup").err
     fusion("net", "port-group", "remove", "night")
     assert fusion(*switch, "remove", "backup").out == "switch backup removed\n"
 
@@ -147,33 +147,36 @@ def test_a_firewall_rule_is_read_as_it_is_written(text: str) -> None:
         (("port-group", "set", "web", "--sent-burst", "5Mbit"), "a burst needs an average"),
         (("port-group", "set", "web", "--sent", "20Gbit/s"), "20000 Mbit/s is out of range"),
         (("port-group", "set", "web", "--sent", "much"), "--sent: 'much' is not a link rate"),
-        (("port-group", "set", "web", "--priority", "3"), "a port without a limit cannot be"),
-        (("port-group", "set", "web", "--arp-suppression", "2000"), "write 1 to 1024 kbit/s"),
+        (
+            ("port-group", "set", "web", "--priority", "3"),
+            "a port without a limit can't have priority",
+        ),
+        (("port-group", "set", "web", "--arp-suppression", "2000"), "use 1 to 1024 kbit/s"),
         (("port-group", "set", "web", "--binding", "loose"), "neither static nor dynamic"),
         (("port-group", "set", "db", "--trunk", "1-5, 3"), "1-5 and 3 overlap"),
-        (("port-group", "remove", "db"), "port group db has the port db.0"),
+        (("port-group", "remove", "db"), "port group db contains port db.0"),
         (("port", "set", "web-1"), "nothing to change"),
         (("port", "set", "web-1", "--port-group", "wb"), "'wb' is not a port group; did you mean"),
         (("port", "set", "web-1", "--security-group", "x"), "'x' is not a security group"),
-        (("port", "set", "web-1", "--address", "10.0.10.3"), "is the address of another port"),
+        (("port", "set", "web-1", "--address", "10.0.10.3"), "is already used by another port"),
         (("port", "set", "web-1", "--address", "10.0.11.3"), "10.0.11.3 is not in subnet web"),
         (("port", "set", "db", "--address", "10.0.11.3"), "port group db has no subnet"),
         (("subnet", "add", "x", "--vlan", "3", "--network", "10.0.0.0/16"), "overlaps"),
-        (("subnet", "set", "web", "--reserved", "10.0.10.2"), "a port has the address 10.0.10.2"),
+        (("subnet", "set", "web", "--reserved", "10.0.10.2"), "a port is using 10.0.10.2"),
         (("subnet", "remove", "web"), "port group web uses web"),
         (
             ("switch", "set", "production", "--vlans", "1-10"),
-            "port group db: switch production has",
+            "port group db: switch production carries",
         ),
         (
             ("switch", "set", "production", "--uplinks", "eth7"),
-            "'eth7' is not a network card of any host",
+            "'eth7' is not a NIC on any host",
         ),
-        (("switch", "remove", "production"), "it has port group default"),
-        (("mirror", "add", "web-1", "--to", "web-1"), "a mirror cannot copy a port to itself"),
+        (("switch", "remove", "production"), "it still has port group default"),
+        (("mirror", "add", "web-1", "--to", "web-1"), "a mirror can't copy a port to itself"),
         (("mirror", "add", "web-1", "--to", "10"), "VLAN 10 has subnet web"),
-        (("mirror", "add", "wb-1", "--to", "99"), "there is no port or VM 'wb-1'"),
-        (("mirror", "remove", "x"), "there is no mirror 'x'"),
+        (("mirror", "add", "wb-1", "--to", "99"), "port or VM 'wb-1' not found"),
+        (("mirror", "remove", "x"), "mirror 'x' not found"),
         (("firewall", "add", "cna-1", "refuse from any"), "did you mean cna-01?"),
         (("firewall", "add", "cna-01", "refuse web from any"), "'web' is not a plane"),
         (("firewall", "add", "cna-01", "refuse any"), "has no peer after 'from' or 'to'"),

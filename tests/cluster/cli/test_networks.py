@@ -67,7 +67,7 @@ def test_ports_of_a_closed_group_are_not_listed_as_up(fusion: Fusion) -> None:
 
 def test_a_trace_shows_every_rule(fusion: Fusion) -> None:
     said = fusion("net", "trace", "web-2", "web-1", "--port", "22")
-    assert "in: allow tcp 80 (web[0]): does not fit" in said.out
+    assert "in: allow tcp 80 (web[0]): no match" in said.out
     assert "in: allow members of web" in said.out
     assert said.out.endswith("The packet reaches web-1\n")
     said = fusion("net", "trace", "client", "db", "--port", "22")
@@ -97,25 +97,28 @@ def test_security_groups_change_until_they_are_removed(fusion: Fusion) -> None:
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (("port-group", "add", "web", "--vlan", "1"), "there is a port group 'web' already"),
+        (("port-group", "add", "web", "--vlan", "1"), "port group 'web' already exists"),
         (("port-group", "add", "x", "--vlan", "4095"), "VLAN 4095 does not exist"),
-        (("port-group", "add", "x", "--vlan", "10,11"), "'10,11' are several VLANs"),
+        (("port-group", "add", "x", "--vlan", "10,11"), "'10,11' is more than one VLAN"),
         (
             ("port-group", "add", "x", "--vlan", "1", "--trunk", "2"),
-            "cannot be combined with --vlan",
+            "can't be combined with --vlan",
         ),
-        (("port-group", "add", "x/y", "--vlan", "1"), "'x/y' is not a name"),
-        (("port-group", "remove", "web"), "port group web has the port web-1.0 and 1 more"),
-        (("port-group", "remove", "default"), "VMs without 'nics' get ports in 'default'"),
-        (("port-group", "set", "gateway", "--down"), "there is no port group 'gateway'"),
+        (("port-group", "add", "x/y", "--vlan", "1"), "'x/y' is not a valid name"),
+        (("port-group", "remove", "web"), "port group web contains port web-1.0 and 1 more"),
+        (("port-group", "remove", "default"), "VMs without 'nics' get their ports in 'default'"),
+        (("port-group", "set", "gateway", "--down"), "port group 'gateway' not found"),
         (("security-group", "remove", "web"), "port web-1.0 of VM web-1 (i-00000001) is in web"),
-        (("security-group", "set", "wb"), "there is no security group 'wb'; did you mean web?"),
+        (("security-group", "set", "wb"), "security group 'wb' not found; did you mean web?"),
         (("security-group", "set", "web", "--rule", "tpc from any"), "did you mean tcp?"),
         (("security-group", "set", "web", "--rule", "allow 80 from any"), "only TCP and UDP have"),
-        (("security-group", "set", "web", "--rule", "tcp 0 from any"), "ports are 1 to 65535"),
+        (
+            ("security-group", "set", "web", "--rule", "tcp 0 from any"),
+            "ports must be from 1 to 65535",
+        ),
         (("security-group", "set", "web", "--rule", "tcp from dbs"), "'dbs' is not a security"),
-        (("port", "down", "wb-1"), "there is no port or VM 'wb-1'; did you mean web-1?"),
-        (("trace", "web-1", "db"), "name the port of the receiver"),
+        (("port", "down", "wb-1"), "port or VM 'wb-1' not found; did you mean web-1?"),
+        (("trace", "web-1", "db"), "specify the destination port"),
         (("trace", "web-1", "web-1.0", "--port", "1"), "is both source and destination"),
         (("trace", "web-1", "db", "--protocol", "tpc"), "did you mean tcp?"),
     ],

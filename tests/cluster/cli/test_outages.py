@@ -28,8 +28,8 @@ def dc(tmp_path, monkeypatch):
 def test_each_command_says_what_is_awaited_and_until_when(dc, fusion):
     block = (
         r"down: shop for 5s, portal for 5s(; VM db)?\n"
-        r" +now: fencing of h1 \(storage.lease\), about \ds more\n"
-        r" +then: boot of db, 5s, if a host has room\n"
+        r" +now: fencing of h1 \(storage.lease\), about \ds left\n"
+        r" +then: booting db, 5s, if a host has room\n"
     )
     for command in ("status", "service list", "failover list"):
         assert re.search(block, fusion(*command.split()).out), command
@@ -47,7 +47,7 @@ def test_a_service_shows_where_its_seconds_went(dc, fusion):
 
     shown = fusion("service", "show", "portal").out
     assert re.search(
-        r"portal needs shop, which needs db\n +\ds  fencing of h1.*\n +\ds  boot of db", shown
+        r"portal needs shop, which needs db\n +\ds  fencing of h1.*\n +\ds  booting db", shown
     )
     assert "Objective" not in shown
     document = fusion("service", "show", "shop", "--json").document

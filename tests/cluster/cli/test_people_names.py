@@ -42,7 +42,7 @@ def test_an_experiment_shows_short_names_and_records_full_ones(tmp_path, file, f
     said = fusion("chaos", "run", question, "--report", str(out), "--junit", str(out / "j.xml"))
     assert said.code == 0, said
     for view in (said.out, (out / "report.html").read_text(encoding="utf-8")):
-        assert "host_crash of esx-01" in view
+        assert "host_crash on esx-01" in view
         assert "数据库-01" in view
         assert "example.org" not in view
     report = json.loads((out / "report.json").read_text(encoding="utf-8"))
@@ -65,7 +65,7 @@ def test_views_keep_domains_that_differ(tmp_path, fusion):
     file = write_yaml(tmp_path / "dc.yaml", PEOPLE | {"hosts": hosts})
     assert "esx-01.example.org" in fusion("study", file, "--lose", "host:esx-01").out
     refused = fusion("study", file, "--lose", "host:esx-04")
-    assert (refused.code, "esx-04 fits several hosts" in refused.err) == (2, True)
+    assert (refused.code, "esx-04 matches several hosts" in refused.err) == (2, True)
 
 
 @pytest.mark.usefixtures("running")

@@ -73,7 +73,7 @@ def test_rules_are_disabled_enabled_and_removed(fusion: Fusion) -> None:
 def test_options_for_hosts_can_be_repeated(fusion: Fusion) -> None:
     hosts = ("--must-not-run-on", "production-1", "--must-not-run-on", "nothing")
     said = fusion("drs", "rule", "add", "licence", "--vms", "db-1", *hosts)
-    assert (said.code, "'nothing' is not a host of cluster production" in said.err) == (2, True)
+    assert (said.code, "'nothing' is not a host in cluster production" in said.err) == (2, True)
     row = fusion("drs", "rule", "add", "licence", "--vms", "db-1", *hosts[:2], "--json").document
     assert (row["kind"], row["strength"], row["hosts"]) == (
         *("vms-to-hosts", "must-not"),
@@ -85,14 +85,14 @@ def test_options_for_hosts_can_be_repeated(fusion: Fusion) -> None:
     ("arguments", "sentence"),
     [
         (("add", "x"), "a rule needs one of --keep-together"),
-        (("add", "x", "--keep-apart", "a", "--keep-together", "b"), "are two rules"),
+        (("add", "x", "--keep-apart", "a", "--keep-together", "b"), "are separate rules"),
         (("add", "x", "--must-run-on", "production-1"), "--must-run-on needs --vms"),
         (("add", "x", "--vms", "db-1", "--keep-apart", "db-*"), "--keep-apart names the VMs"),
-        (("add", "x", "--keep-apart", "db-1"), "db-1 alone can break no keep-apart rule"),
-        (("add", "x:y", "--keep-apart", "db-*"), "'x:y' is not possible"),
-        (("add", "spread", "--keep-apart", "db-*"), "has a rule 'spread' already"),
+        (("add", "x", "--keep-apart", "db-1"), "a keep-apart rule needs more VMs than just db-1"),
+        (("add", "x:y", "--keep-apart", "db-*"), "'x:y' is not a valid name"),
+        (("add", "spread", "--keep-apart", "db-*"), "already has a rule named 'spread'"),
         (("add", "x", "--keep-together", "db-*"), "rules 'spread' (db-* must be on different"),
-        (("remove", "sprad"), "there is no rule 'sprad'; did you mean spread?"),
+        (("remove", "sprad"), "rule 'sprad' not found; did you mean spread?"),
         (("list", "producton"), "did you mean production?"),
     ],
 )
@@ -109,11 +109,11 @@ def test_a_mistake_changes_nothing(
 
 @pytest.mark.parametrize("clusters", [["production", "test"]])
 def test_a_rule_of_several_clusters_needs_the_name_of_one(fusion: Fusion) -> None:
-    assert "name one of production, test" in fusion(*SPREAD).err
+    assert "specify one of production, test" in fusion(*SPREAD).err
     for name in ("production", "test"):
         assert fusion(*SPREAD, "--cluster", name).code == 0
     assert (
-        "production and test have a rule 'spread' each"
+        "production and test each have a rule named 'spread'"
         in fusion("drs", "rule", "remove", "spread").err
     )
     assert fusion("drs", "rule", "remove", "spread", "--cluster", "test").code == 0

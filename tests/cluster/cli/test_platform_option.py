@@ -53,7 +53,7 @@ def test_defaults_are_no_exception(platform):
         ({"clusters": [{"name": "c", "quorum": False}]}, "except for quorum;"),
         ({"vrm": {"needed_for_ha": True}}, "except for vrm.needed_for_ha;"),
         ({"heartbeat": {"interval": "5m"}}, "except for heartbeat.interval, storage.lease"),
-        ({"platform": "fusioncompute"}, "own (no source for those of FusionCompute was found)"),
+        ({"platform": "fusioncompute"}, "own (no source was found for FusionCompute's)"),
         ({"platform": "none", "storage": {"lease": "30s"}}, "own, except for storage.lease;"),
     ],
 )
@@ -87,7 +87,7 @@ def test_an_experiment_leaves_a_running_datacenter_of_another_platform_alone():
 
 def test_unknown_platforms_are_refused(capsys):
     assert run(["sim", "lab.yaml", "--platform", "xen"]) == 2
-    assert "'xen' is no platform" in " ".join(capsys.readouterr().err.split())
+    assert "unknown platform 'xen'" in " ".join(capsys.readouterr().err.split())
 
 
 def test_an_exported_state_takes_another_platform(capsys):

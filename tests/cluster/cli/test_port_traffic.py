@@ -72,7 +72,7 @@ class Ports(capture_pb2_grpc.PortTrafficServicer):
         self, request: pb.CapturePortRequest, context: Any
     ) -> AsyncIterator[pb.CapturedFrames]:
         if request.port != "web-01":
-            raise NotFound(f"there is no port or VM {request.port!r}")
+            raise NotFound(f"port or VM {request.port!r} not found")
         yield pb.CapturedFrames(host="cna-01", port="web-01.0", starts_at=STARTS_AT)
         for host, count in self.batches:
             frames = [pb.CapturedFrames.Frame(at_s=k, content=FRAME) for k in range(count)]
@@ -155,7 +155,7 @@ def test_a_capture_ends_with_its_time_and_with_its_vm(
 ) -> None:
     arguments = ("net", "capture", "web-01", "--json", "--write", str(tmp_path / "web.pcapng"))
     assert fusion(*arguments, "--for", "500ms").document["frames"] == 3
-    ports.ends = NotFound("there is no port or VM 'web-01.0'")
+    ports.ends = NotFound("port or VM 'web-01.0' not found")
     said = fusion(*arguments)
     assert (said.code, said.document["frames"]) == (0, 3)
 
@@ -187,7 +187,7 @@ def test_ctrl_c_leaves_a_complete_file(ports: Ports, tmp_path: Path) -> None:
     with terminal(tmp_path, width=120) as screen:
         command = f"net capture web-01 --write {file}; echo code=$?"
         screen.type(f"cd {Path.cwd()}; FUSION_HOME={tmp_path} {FUSION} {command}")
-        screen.until(lambda text: "Ctrl-C ends it" in text)
+        screen.until(lambda text: "press Ctrl-C to stop" in text)
         screen.until(lambda _: file.exists() and len(read_valid(file)) == 3)
         screen.press("C-c")
         shown = screen.until(lambda text: "code=0" in text.replace("code=$?", ""))
@@ -198,8 +198,8 @@ def test_ctrl_c_leaves_a_complete_file(ports: Ports, tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (("wb", "--write", "{}/x"), "there is no port or VM 'wb'"),
-        (("web-01", "--write", "{}"), "--write: {} is a folder; name a file"),
+        (("wb", "--write", "{}/x"), "port or VM 'wb' not found"),
+        (("web-01", "--write", "{}"), "--write: {} is a folder; specify a file"),
         (("web-01", "--write", "{}/x", "--for", "soon"), "--for: 'soon' is not"),
         (("web-01", "--write", "{}/x", "--count", "-1"), "--count: -1 is below 0"),
     ],

@@ -77,7 +77,7 @@ def test_trials_keep_their_order_however_they_end(fusion, tmp_path, monkeypatch)
 def test_a_failure_names_the_option_or_marks_its_advice(fusion, tmp_path):
     assert "add --remedies to test 1 change\n" in fusion(*RUN).out
     written(tmp_path, {"platform": "proxmox"})
-    assert "may help (not tested): add a second VM that answers meanwhile" in fusion(*RUN).out
+    assert "may help (not tested): add a second VM to cover the outage" in fusion(*RUN).out
 
 
 @pytest.mark.parametrize("presses", [1, 2])

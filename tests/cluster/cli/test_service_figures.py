@@ -92,7 +92,8 @@ def test_without_services_their_figures_are_refused(fusion: Fusion, file: Path) 
     found = fusion("chaos", "run", str(file))
     assert found.code == 2
     assert (
-        "service_lost_s measures services, but the datacenter has none; add services" in found.err
+        "service_lost_s measures services, but the datacenter doesn't have any; add services"
+        in found.err
     )
 
 
@@ -207,7 +208,7 @@ def test_slight_random_delays_do_not_split_a_majority(fusion, file):
         "expectations: [service_lost_s <= 5s]\n"
     )
     found = fusion("chaos", "run", str(file))
-    assert (found.code, "slow_link of" in found.out) == (0, True), found.out + found.err
+    assert (found.code, "slow_link on" in found.out) == (0, True), found.out + found.err
 
 
 def assert_quorum_verdict(fusion, file, kind, cuts, *, takeover, code):
@@ -220,7 +221,7 @@ def assert_quorum_verdict(fusion, file, kind, cuts, *, takeover, code):
     )
     found = fusion("chaos", "run", str(file), "--json")
     assert found.code == code, found.err
-    assert ("only real programs show" in found.out) == (code == 3)
+    assert ("only real programs can show" in found.out) == (code == 3)
 
 
 @pytest.mark.parametrize("prefix", ["", "traffic_"])

@@ -65,9 +65,7 @@ def test_json_is_one_document(file: str, fusion: Fusion) -> None:
 def test_the_log_has_every_event_and_keeps_out_of_the_document(file: str, fusion: Fusion) -> None:
     text = fusion("sim", file, "--for", "20s", "--log")
     lines = text.out.splitlines()
-    assert any(
-        "host cna-01 has started, and is registered" in line and " vrm " in line for line in lines
-    )
+    assert any("host cna-01 started and registered" in line and " vrm " in line for line in lines)
     both = fusion("sim", file, "--for", "20s", "--log", "--json")
     assert both.document["seed"] == 11
     log = both.err.splitlines()

@@ -141,19 +141,25 @@ def test_the_site_follows_from_the_group(fusion: Fusion, sites, *, paris, lyon, 
     ("paris", "lyon", "command", "code", "words"),
     [
         (GAVE, TOOK, "fail-over shop", 2, "'fusion site fail-back shop' moves it to paris"),
-        (SERVES, None, "fail-over shop", 2, "lyon does not answer"),
-        (SERVES, FOLLOWS, "fail-back shop", 2, "served by its first site, paris, already"),
-        (None, TOOK, "fail-back shop", 1, "paris, the first site of group shop, does not answer"),
-        (OVERTAKEN, None, "fail-back shop", 1, "give --force"),
-        (SERVES, None, "test shop", 1, "lyon has the copies of shop, and does not answer"),
+        (SERVES, None, "fail-over shop", 2, "lyon is not responding"),
+        (SERVES, FOLLOWS, "fail-back shop", 2, "already served by its first site, paris"),
+        (None, TOOK, "fail-back shop", 1, "paris, the first site of group shop, is not responding"),
+        (OVERTAKEN, None, "fail-back shop", 1, "use --force"),
+        (SERVES, None, "test shop", 1, "lyon has the copies of shop but is not responding"),
         (SERVES, FOLLOWS, "test shpo", 2, "did you mean shop?"),
-        (SERVES, FOLLOWS, "protect --group a --vms x --every 1s", 2, "every 10 s to 7 days"),
-        (SERVES, FOLLOWS, "protect --group a --vms ,", 2, "--vms: name the VMs"),
-        (SERVES, FOLLOWS, "protect --group a --vms x --port-group y", 2, "write HERE=THERE"),
-        (SERVES, FOLLOWS, "pair paris paris", 2, "name two datacenters"),
+        (
+            SERVES,
+            FOLLOWS,
+            "protect --group a --vms x --every 1s",
+            2,
+            "every: must be from 10 s to 7 days",
+        ),
+        (SERVES, FOLLOWS, "protect --group a --vms ,", 2, "--vms: specify VM names"),
+        (SERVES, FOLLOWS, "protect --group a --vms x --port-group y", 2, "expected HERE=THERE"),
+        (SERVES, FOLLOWS, "pair paris paris", 2, "specify two datacenters"),
         (SERVES, FOLLOWS, "pair paris lion", 2, "did you mean lyon?"),
         (SERVES, FOLLOWS, "pair paris lyon --bandwidth lots", 2, "--bandwidth"),
-        (SERVES, FOLLOWS, "pair paris nice --address nice", 2, "write HOST:PORT"),
+        (SERVES, FOLLOWS, "pair paris nice --address nice", 2, "expected HOST:PORT"),
     ],
 )
 def test_refusals_change_nothing(fusion: Fusion, sites, *, paris, lyon, command, code, words):
@@ -216,7 +222,7 @@ def test_a_site_whose_vrm_is_silent_is_left_out(fusion: Fusion, sites):
 def test_a_pair_is_refused_at_both_sites_if_one_has_groups_with_a_third(fusion: Fusion, sites):
     sites["lyon"].has(*FOLLOWS)
     sites["lyon"].status.other = "nice"
-    assert "lyon replicates groups with nice" in fusion("site", "pair", "paris", "lyon").err
+    assert "lyon is replicating groups with nice" in fusion("site", "pair", "paris", "lyon").err
     assert not sites["paris"].requests
     del sites["lyon"].status.groups[:]
     update_site_record(find("lyon").folder, other="nice")

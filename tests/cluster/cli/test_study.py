@@ -55,7 +55,7 @@ def test_a_study_says_where_drs_may_make_room(estate: str, fusion: Fusion, drs: 
     [loss] = fusion("study", estate, "--lose", "host:h-1", "--json").document["losses"]
     [reason] = loss["left_out"]
     assert loss["drs_may_make_room"] == (reason["vms"] if drs == "true" else [])
-    assert ("DRS may make room" in fusion("study", estate, "--lose", "host:h-1").out) is (
+    assert ("DRS may free up capacity" in fusion("study", estate, "--lose", "host:h-1").out) is (
         drs == "true"
     )
 
@@ -114,15 +114,15 @@ def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion)
 @pytest.mark.parametrize(
     ("options", "why"),
     [
-        (["--lose", "host"], "'host' does not name a part"),
-        (["--lose", "host:h-9"], "there is no such host; there is for example h-1, h-2, h-3"),
-        (["--lose", "rack:any+rack:any+rack:any"], "there are not so many"),
+        (["--lose", "host"], "'host' is not a valid part"),
+        (["--lose", "host:h-9"], "no such host; try h-1, h-2, h-3, for example"),
+        (["--lose", "rack:any+rack:any+rack:any"], "doesn't have that many"),
         (["--lose", "rack:r1", "--policy", "static"], "can't be used with --lose"),
-        (["--question", "cost"], "'cost' is unknown; there are fewest-hosts"),
-        (["--policy", "thr"], "there is no policy 'thr'"),
+        (["--question", "cost"], "'cost' is unknown; use one of fewest-hosts"),
+        (["--policy", "thr"], "unknown policy 'thr'"),
         (["--faults", "random"], "a study doesn't simulate faults; use 'fusion sim'"),
         (["--for", "0s"], "0s is too short"),
-        (["--vary", "threshold"], "has no values"),
+        (["--vary", "threshold"], "doesn't specify any values"),
     ],
 )
 def test_mistakes(options: list[str], why: str, estate: str, fusion: Fusion) -> None:
@@ -156,7 +156,7 @@ def test_placement_policies_of_files(
     ]
     ended = fusion("study", estate, "--policy=own.py:broken", *options)
     assert ended.code == 2
-    assert "policy own.py:broken returned 'h-1'; a Decision is needed" in ended.out
+    assert "policy own.py:broken returned 'h-1'; expected a Decision" in ended.out
     Path(estate).write_text(ESTATE.replace("{name: c}", "{name: c, policy: own.py:place}"))
     (in_file,) = fusion("study", estate, *options).document["policies"]
     assert in_file["without_room"] == own["without_room"]

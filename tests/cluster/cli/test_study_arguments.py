@@ -66,7 +66,7 @@ def test_a_workbook_is_to_be_imported_first(tmp_path: Path, fusion: Fusion) -> N
     book.write_bytes(b"PK\x03\x04\0\0\0")
     ended = fusion("study", str(book))
     assert ended.code == 2
-    assert f"make a datacenter file of it first: fusion import '{book}' 'our estate.yaml'" in (
+    assert f"convert it to a datacenter file first: fusion import '{book}' 'our estate.yaml'" in (
         " ".join(ended.err.split())
     )
 

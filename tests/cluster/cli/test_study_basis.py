@@ -66,13 +66,13 @@ def test_text_json_and_page_name_the_period_and_the_assumptions(
     document = fusion(*command, "--json").document
     in_json = " ".join([document["period"]["text"], *document["assumptions"]])
     for told in (text, in_json, Path("out/report.html").read_text()):
-        assert told.count("from 2024-06-02 00:00; 6d of the 7d of load data are left out") == 1
+        assert told.count("from 2024-06-02 00:00; this leaves out 6d of the 7d of load data") == 1
         assert "1 of 21 VMs have an assumed load, not one measured over time" in told
         assert (
             "20 of 21 VMs have only a mean and a peak load, without timestamps: all peaks are "
             "assumed" in told
         )
-        assert ("5 of 5 hosts have an assumed power curve" in told) == has_energy
+        assert ("5 of 5 hosts use an estimated power curve" in told) == has_energy
 
 
 def test_the_result_of_a_move_keeps_the_assumptions(estate: str, fusion: Fusion) -> None:
@@ -86,14 +86,14 @@ def test_a_busy_day_at_the_end_of_a_quarter_counts(estate: str, fusion: Fusion) 
     Path("new.yaml").write_text("hosts: [{name: new, cores: 32, mhz: 1000, memory: 1TiB}]")
     found = fusion("study", estate, "--into=new.yaml", "--json").document
     assert not found["fits"]
-    assert found["period"]["text"].endswith("the whole length of the load data")
+    assert found["period"]["text"].endswith("the full length of the load data")
 
 
 def test_more_than_two_months_are_not_judged_without_a_word(estate: str, fusion: Fusion) -> None:
     text = fusion("study", estate, "--for=70d", "--lose=host:h-1", "--json").document["period"][
         "text"
     ]
-    assert text.endswith("7d of load data repeat; capacity is judged by the first 62d only")
+    assert text.endswith("7d of load data repeating; capacity is based on the first 62d only")
 
 
 def test_a_comparison_begins_with_its_answer_and_has_a_line_for_each_policy(

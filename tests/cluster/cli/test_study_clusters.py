@@ -48,8 +48,8 @@ def test_each_cluster_has_a_row_with_its_harm(fusion, tmp_path):
     assert rows["calm"] == ["1", "-", "-", "-", "-", "2"]
     assert "local without host local1: phone cannot run: local disks" in done.out
     text = " ".join(done.out.split())
-    assert "3 would leave VMs down; hosts are overfilled in 2 of the cases" in text
-    assert "manual1: 1 VM would stay down: manual-vm (HA is off in the cluster)" in text
+    assert "3 would leave VMs down; hosts are overfilled in 2 of these cases" in text
+    assert "manual1: 1 VM would stay down: manual-vm (cluster HA is disabled)" in text
 
 
 @pytest.mark.parametrize(("db_memory", "overfilled"), [("32GiB", []), ("33GiB", ["full2"])])
@@ -68,7 +68,7 @@ def test_the_figures_of_a_loss_are_those_of_its_cluster(fusion, tmp_path):
 
 def test_the_report_has_the_clusters(fusion, tmp_path):
     fusion("study", estate(tmp_path), "--lose", "host:any", "--report", str(tmp_path / "out"))
-    assert "restarts overfill the memory of full2" in (tmp_path / "out/report.html").read_text()
+    assert "restarts overfill memory on full2" in (tmp_path / "out/report.html").read_text()
     assert "host local1,local,1,0,1,0," in (tmp_path / "out/cluster-losses.csv").read_text()
 
 
@@ -110,4 +110,7 @@ def test_the_overview_marks_a_cluster_without_ha(fusion, tmp_path):
     rows = lines[: lines.index("")]
     assert [row.split()[0] for row in rows if "no HA" in row] == ["manual"]
     text = " ".join(" ".join(lines).split())
-    assert "1 of 8 VMs has no HA: it would stay down if its host failed; HA is off in 1" in text
+    assert (
+        "1 of 8 VMs is not protected by HA: it would stay down if its host died; HA is off in 1"
+        in text
+    )

@@ -70,7 +70,8 @@ def test_imported_vms_have_confidence_intervals(grown: str, fusion: Fusion) -> N
     found = fusion("study", grown, *options).document
     assert found["repeats"] == 0
     assert found["notes"] == [
-        "no confidence intervals: VMs of one size have the same load, so repetitions with similar "
+        "no confidence intervals: VMs of the same size have the same load, so repetitions with "
+        "similar "
         "VMs would give the same result"
     ]
     text = Path(grown).read_text().replace("percent: 50", "percent: 10", 1)
@@ -109,7 +110,7 @@ def test_own_policies_follow_the_rules_of_published_studies(
     assert own["energy_kwh"] == published["energy_kwh"] > 0
     ended = fusion("study", grown, "--rules=cloudsim", "--policy=own.py:Chosen")
     assert (ended.code, ended.out) == (2, "")
-    assert "give it a method limits(hosts)" in " ".join(ended.err.split())
+    assert "give it a limits(hosts) method" in " ".join(ended.err.split())
 
 
 def test_energy_is_compared_with_the_same_power_management(
@@ -126,7 +127,7 @@ def test_energy_is_compared_with_the_same_power_management(
 
     (switching, balancing), (note,) = studied()
     assert switching < balancing
-    assert note.startswith("thr-mmt switches hosts off, and own.py:Limited leaves them on; to ")
+    assert note.startswith("thr-mmt powers hosts off, but own.py:Limited leaves them on; for ")
     (switching, balancing), notes = studied("--power-management=ON")
     assert (max(switching, balancing) < 4, notes) == (True, [])
     assert studied("--power-management=off") == ([4, 4], [])
@@ -144,4 +145,4 @@ def test_standbys_are_named_as_left_out(grown: str, fusion: Fusion) -> None:
     protected = GROWN.replace("memory: 8GiB", "memory: 8GiB, fault_tolerance: true")
     Path(grown).write_text(protected)
     (note,) = fusion("study", grown, "--for=1h", "--json").document["notes"]
-    assert note.startswith("standbys of 2 protected VMs: left out")
+    assert note.startswith("standbys for 2 protected VMs: left out")

@@ -55,27 +55,26 @@ def ask(tmp_path: Path, fusion: Fusion, monkeypatch: pytest.MonkeyPatch):
 def test_all_vms_fit_and_any_host_may_fail(ask) -> None:
     told = ask(platform(3)).out.splitlines()
     assert told[0] == (
-        "all 15 VMs fit on the 3 hosts of new, even if any one host dies; limited by memory"
+        "all 15 VMs fit on the 3 hosts in new, even if any one host dies; limited by memory"
     )
     assert " ".join(told[3].split()) == "default a, b 3 14 3 % 58 % 88 %"
-    assert "1 VM is off and needs only space for disks" in told
+    assert "1 VM is powered off and needs only disk space" in told
 
 
 def test_no_host_may_fail(ask) -> None:
     told = ask(platform(2)).out.splitlines()
     assert (
-        told[0]
-        == "all 15 VMs fit on the 2 hosts of new, but default could not tolerate a host failure"
+        told[0] == "all 15 VMs fit on the 2 hosts in new, but default can't tolerate a host failure"
     )
-    assert told[1].endswith("with 1 more host like new-1, a host failure can be tolerated")
+    assert told[1].endswith("with 1 more host like new-1, it could tolerate a host failure")
     assert ask(platform(2), "--tolerated-hosts=0").out.splitlines()[0] == (
-        "all 15 VMs fit on the 2 hosts of new; limited by memory"
+        "all 15 VMs fit on the 2 hosts in new; limited by memory"
     )
 
 
 def test_vms_that_do_not_fit_are_named_with_the_reason(ask) -> None:
     told = ask(platform(1)).out.splitlines()
-    assert told[0] == "6 of 15 VMs do not fit on the only host of new"
+    assert told[0] == "6 of 15 VMs do not fit on the only host in new"
     remedy = "with 1 more host like new-1, all VMs fit (2 to tolerate a host failure)"
     assert told[1] == f"  default: limited by memory; {remedy}"
     assert "1 lacks memory (at most 0 B free, 8 GiB needed)" in told[2]
@@ -87,7 +86,7 @@ def test_vms_that_are_larger_than_any_host(ask) -> None:
     assert (found["left_out"], found["too_large"], found["more_hosts"]) == (14, 14, 0)
     more = 'hosts: [{name: "n-{}", count: 5, cores: 4, mhz: 2000, memory: 14GiB, dom0: none}]'
     told = ask(more).out.splitlines()
-    assert told[0] == "9 of 15 VMs do not fit on the 5 hosts of new"
+    assert told[0] == "9 of 15 VMs do not fit on the 5 hosts in new"
     remedy = "with 7 more hosts like n-1, the others fit"
     assert told[1].startswith(
         f"  default: 2 VMs are larger than any host; limited by memory; {remedy}"
@@ -96,8 +95,8 @@ def test_vms_that_are_larger_than_any_host(ask) -> None:
 
 def test_limits_hold_there(ask) -> None:
     told = ask(platform(3), "--limit=memory=50%").out.splitlines()
-    assert told[0] == "2 of 15 VMs do not fit on the 3 hosts of new"
-    assert "the limit of memory is reached on the 3 hosts with room" in told[2]
+    assert told[0] == "2 of 15 VMs do not fit on the 3 hosts in new"
+    assert "the 3 hosts with room would exceed the limit on memory" in told[2]
 
 
 def test_vms_there_stay_and_may_have_the_same_names(ask) -> None:
@@ -125,7 +124,7 @@ storage: {arrays: [{name: t, datastores: [{name: e, capacity: 1TiB}, {name: f, c
     told = fusion("study", str(old), "--into", str(new)).out
     assert "1 of 3 VMs does not fit" in told
     assert "v-3 cannot run there: no datastore has room for its thick volume" in told
-    assert "no new host has lan; create what is missing before the move" in told
+    assert "none of the new hosts has lan; create the missing networks before the move" in told
 
 
 def test_admission_control_there_leaves_the_last_waves_out(ask) -> None:
@@ -152,9 +151,9 @@ def test_waves_are_even_and_empty_present_hosts(ask) -> None:
 
 def test_the_first_waves_may_fit_where_the_last_do_not(ask) -> None:
     told = ask(platform(2), "--waves=3").out.splitlines()
-    assert told[2] == "  up to wave 1, all VMs fit, even if any one host dies"
+    assert told[2] == "  all VMs fit up to wave 1, even if any one host dies"
     told = ask(platform(1), "--waves=3", "--tolerated-hosts=0").out.splitlines()
-    assert told[2] == "  up to wave 1, all VMs fit"
+    assert told[2] == "  all VMs fit up to wave 1"
     found = ask(platform(1), "--waves=3", "--json").document
     late = {vm for wave in found["waves"][1:] for vm in wave["vms"]}
     assert {vm for reason in found["left_out"] for vm in reason["vms"]} <= late
@@ -171,7 +170,7 @@ def test_waves_from_a_table(separator: str, ask, tmp_path: Path) -> None:
     assert list(found) == ["Wave 2", "Wave 10", "without a wave"]
     assert found["Wave 2"] == ["a-1", "a-9"]
     assert found["Wave 10"] == ["a-3"]
-    assert "waves.csv names 1 VM that the estate does not have: gone" in told.err
+    assert "waves.csv lists 1 VM not found in the estate: gone" in told.err
     assert "a-1 moves earlier than the table says" in told.err
 
 
@@ -189,7 +188,7 @@ def test_a_table_without_waves_is_refused(ask, tmp_path: Path) -> None:
     table = tmp_path / "waves.csv"
     table.write_text("VM,Owner\na-1,me\n")
     told = ask(platform(3), f"--waves={table}")
-    sentence = "waves.csv: there are no columns VM and wave; name them so in the first row"
+    sentence = "waves.csv: expected the columns VM and wave; put those names in the first row"
     assert (told.code, told.err.strip()) == (2, f"error: {sentence}")
 
 
@@ -220,13 +219,14 @@ def test_clusters_move_to_others(written: list[str], from_clusters: dict, ask) -
 @pytest.mark.parametrize(
     ("options", "sentence"),
     [
-        ([], "--map: it is not clear where a goes; the new platform has gold, B, so write for "
-         "example --map a=gold"),
-        (["--map=a=golt"], "--map: the new platform has no cluster 'golt'; did you mean gold?"),
-        (["--map=c=gold"], "--map: the estate has no cluster 'c'; there are a, b"),
-        (["--map=a"], "--map: 'a' is not a pair; write for example old=new"),
-        (["--map=a=gold", "--map=a=B"], "--map: a has two destinations; leave one out"),
-        (["--map=a=gold", "--waves=0"], "--waves: 0 is not possible; write 1 to 100"),
+        ([], "--map: it isn't clear where a should go; the new platform has gold, B, so add "
+         "something like --map a=gold"),
+        (["--map=a=golt"], "--map: the new platform doesn't have a cluster 'golt'; did you "
+         "mean gold?"),
+        (["--map=c=gold"], "--map: the estate doesn't have a cluster 'c'; available: a, b"),
+        (["--map=a"], "--map: 'a' is not a pair; for example, old=new"),
+        (["--map=a=gold", "--map=a=B"], "--map: a has two destinations; remove one"),
+        (["--map=a=gold", "--waves=0"], "--waves: 0 is out of range; it must be between 1 and 100"),
         (
             ["--question=headroom"],
             "--question: can't be used with --into, which answers a separate question",
@@ -248,12 +248,12 @@ def test_the_report_has_the_new_host_of_each_vm(ask, tmp_path: Path) -> None:
     folder = tmp_path / "report"
     assert ask(platform(1), "--waves=2", "--limit=memory=90%", f"--report={folder}").code == 0
     page = (folder / "report.html").read_text(encoding="utf-8")
-    assert "<h1>7 of 15 VMs do not fit on the only host of new</h1>" in page
+    assert "<h1>7 of 15 VMs do not fit on the only host in new</h1>" in page
     assert "at most 90 % of memory" in page
     rows = (folder / "moved-vms.csv").read_text(encoding="utf-8").splitlines()
     assert rows[0] == "vm,from,wave,cluster,host,new_name,memory_bytes,why_not"
     assert "b-1,b,1,default,new-1,,8589934592," in rows
-    assert sum("limit of memory" in row for row in rows) == 7
+    assert sum("limit on memory" in row for row in rows) == 7
     assert len((folder / "waves.csv").read_text(encoding="utf-8").splitlines()) == 3
     after = load(str(folder / "after.yaml"))
     assert (after.name, len(after.vms), after.vms[0].initial_host) == ("new", 8, "new-1")
@@ -272,5 +272,5 @@ def test_further_losses_that_leave_room(ask) -> None:
     kind = "count: 2, cores: 32, mhz: 2000, memory: 64GiB"
     racks = "\n".join(f'  - {{name: "r{n}-{{}}", rack: r{n}, {kind}}}' for n in range(3))
     found = ask(f"datacenter: new\nhosts:\n{racks}")
-    assert "the VMs fit even after the failure of any 4 hosts at once or any rack" in found.out
-    assert "fit even after" not in ask(platform(3)).out
+    assert "the VMs still fit after losing any 4 hosts at the same time or any rack" in found.out
+    assert "still fit after" not in ask(platform(3)).out

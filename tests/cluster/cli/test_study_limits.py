@@ -67,8 +67,12 @@ def test_the_answer_has_its_reason(estate: str, fusion: Fusion) -> None:
 @pytest.mark.parametrize(
     ("limit", "more", "why"),
     [
-        ("memory=80%", [(18, 12), (10, 8)], "the limit of memory is reached on the 8 hosts"),
-        ("vcpus-per-core=1", [(2, 0), (6, 2)], "the limit of vCPUs per core is reached"),
+        (
+            "memory=80%",
+            [(18, 12), (10, 8)],
+            "the 8 hosts with room would exceed the limit on memory",
+        ),
+        ("vcpus-per-core=1", [(2, 0), (6, 2)], "would exceed the limit on vCPUs per core"),
         ("storage=75%", [(34, 26), (5, 5)], "lack memory"),
     ],
 )
@@ -114,7 +118,7 @@ def test_the_page_has_the_limits(estate: str, fusion: Fusion, tmp_path: Path) ->
     ("options", "why"),
     [
         (["--limit=memory"], "'' is not a number; for example, memory=80%"),
-        (["--limit=memory=80,5"], "has a comma; write 80.5"),
+        (["--limit=memory=80,5"], "contains a comma; use 80.5"),
         (["--limit=memory=120"], "not a valid percentage of capacity"),
         (["--limit=memory=4:1"], "not a valid percentage of capacity"),
         (["--limit=vcpus-per-core=80%"], "not a valid number of vCPUs"),

@@ -66,4 +66,4 @@ def test_the_default_policy_is_explained(fusion: Fusion, tmp_path: Path) -> None
     file = estate(tmp_path / "dc.yaml", 2)
     done = fusion("study", file, "--policy=vrm", "--policy=static", f"--report={tmp_path}")
     for text in (done.out, (tmp_path / "report.html").read_text()):
-        assert "The policy vrm places" in text
+        assert "The vrm policy places" in text

@@ -14,7 +14,7 @@ hosts:
   - {{name: "a-{{}}", count: 2, cluster: a, cores: 32, mhz: 1000, memory: 108GiB, dom0: none{a}}}
   - {{name: "b-{{}}", count: 2, cluster: b, cores: 32, mhz: 1000, memory: 108GiB, dom0: none{b}}}
 """
-ASSUMED = "of 4 hosts have an assumed power curve"
+ASSUMED = "of 4 hosts use an estimated power curve"
 
 
 @pytest.fixture
@@ -40,7 +40,7 @@ def test_the_text_names_assumed_and_missing_curves(studied):
     ended = studied(", power: milan")
     text = " ".join(ended.out.split())
     assert f"2 {ASSUMED}" in text
-    assert "2 of 4 hosts have no power curve, so their energy use is unknown" in text
+    assert "2 of 4 hosts don't have a power curve, so their energy use is unknown" in text
     assert "kWh" not in text
 
 

@@ -63,14 +63,14 @@ def test_vms_that_are_too_large_for_new_hosts(ask) -> None:
 @pytest.mark.parametrize(
     ("options", "why"),
     [
-        (["--buy=10 of them"], "describes no host; write for example"),
+        (["--buy=10 of them"], "doesn't describe a host; for example,"),
         (["--buy={cores: 2"], "a comma is missing, or the bracket"),
         (["--buy={cores: 2, mhz: 2600}"], "memory: missing"),
         (["--buy={cores: 2, mhz: 2600, memory: lots}"], "memory: "),
-        ([f"--buy={KIND}, count: 3"], "cluster: missing; write one of a, b, empty"),
-        ([f"--buy={KIND}, count: 3, cluster: c"], "'c' is not a cluster of this file"),
-        ([f"--buy={KIND}, cluster: a"], "leave out cluster"),
-        ([f"--buy={KIND}, start: false"], "leave out start"),
+        ([f"--buy={KIND}, count: 3"], "cluster: missing; specify one of a, b, empty"),
+        ([f"--buy={KIND}, count: 3, cluster: c"], "'c' is not a cluster in this file"),
+        ([f"--buy={KIND}, cluster: a"], "remove cluster"),
+        ([f"--buy={KIND}, start: false"], "remove start"),
         ([f"--buy={KIND}", "--question=headroom"], "it only works with --question fewest-hosts"),
         ([f"--buy={KIND}", "--lose=host:any"], "can't be used with --lose"),
     ],
@@ -112,7 +112,7 @@ def test_the_page_names_new_hosts(ask, tmp_path: Path) -> None:
     folder = tmp_path / "page"
     assert not ask("--buy", KIND, "--limit=memory=80", f"--report={folder}").code
     page = (folder / "report.html").read_text(encoding="utf-8")
-    assert "new hosts in place of the present ones; at most 80 % of memory" in page
+    assert "new hosts replace the existing ones; at most 80 % of memory" in page
 
 
 def test_more_failures_than_vms_get_their_number(tmp_path: Path, fusion: Fusion) -> None:

@@ -29,7 +29,7 @@ def page_text(folder):
     ("changes", "reason"),
     [
         ({"vm": {"ha": False}}, "no HA"),
-        ({"cluster": {"ha": False}}, "HA is off in the cluster"),
+        ({"cluster": {"ha": False}}, "cluster HA is disabled"),
         ({"neighbour": "12GiB"}, "no host has room"),
         ({"vm": {"ha": False}, "neighbour": "12GiB"}, "no HA"),
         ({"vm": {"pinned_to": "h1"}}, "no suitable host"),
@@ -55,15 +55,15 @@ def test_without_any_other_host_vms_wait_for_their_own(fusion, tmp_path):
 def test_with_ha_and_room_no_vm_stays_down(fusion, tmp_path):
     out = tmp_path / "out"
     text = fusion("study", written(tmp_path), "--lose", "host:any", "--report", str(out)).out
-    for answer in (text, page_text(out)):
-        assert "all VMs find another host" in answer
+    for answer, subject in ((text, "all VMs"), (page_text(out), "every VM")):
+        assert f"{subject} can restart on another host" in answer
         assert "stay down" not in answer
 
 
 def test_the_vms_that_return_are_counted_too(fusion, tmp_path):
     file = written(tmp_path, {"ha": False, "initial_host": "h2"})
     text = " ".join(fusion("study", file, "--lose", "host:h2").out.split())
-    assert "a (no HA); 1 other returns elsewhere" in text
+    assert "a (no HA); 1 other recovers elsewhere" in text
 
 
 @pytest.mark.parametrize("ha", [True, False])

@@ -45,7 +45,7 @@ def test_costs_are_beside_the_energy_in_all_forms(files, tmp_path, fusion: Fusio
     assert found.document["currency"] == "EUR"
     page = (tmp_path / "out" / "report.html").read_text(encoding="utf-8")
     assert "Energy cost in EUR" in page
-    assert "Price of a kWh: 0.05 to 0.1" in page
+    assert "Price per kWh: 0.05 to 0.1" in page
     with (tmp_path / "out" / "policies.csv").open() as table:
         (row,) = csv.DictReader(table)
     assert float(row["co2_kg"]) == pytest.approx(2 * CO2_KG)
@@ -72,7 +72,7 @@ def test_a_file_can_have_constant_ones(tmp_path, fusion: Fusion):
 
 def test_a_tariff_for_unknown_energy_has_a_note(files, fusion: Fusion):
     ended = fusion("study", "desktops", "--for", "1h", files[1])
-    assert "10 of 10 hosts have no power curve" in " ".join(ended.out.split())
+    assert "10 of 10 hosts don't have a power curve" in " ".join(ended.out.split())
 
 
 def test_an_unusable_table_is_refused(files, tmp_path, fusion: Fusion):

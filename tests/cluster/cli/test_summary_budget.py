@@ -19,7 +19,7 @@ ANSWER = Answer(
     "Downtime: 1s (expected ≤ 5s).",
     other_findings=(Remark("pass", "Failovers: 0."), Remark("pass", "Lost entries: 0.")),
     effects=(Remark("effect", "1 VM is still down: wiki (no HA)"),),
-    faults=(Remark("fault", "host_crash of h1 at 10s"),),
+    faults=(Remark("fault", "host_crash on h1 at 10s"),),
     caveats=(CAVEAT, CAVEAT),
 )
 WORDS = count_words(("pass", ANSWER.headline, *ANSWER.remarks()))
@@ -55,10 +55,10 @@ def test_faults_go_only_if_that_keeps_the_usual_length(other_words, has_faults):
 
 def test_a_long_refusal_keeps_its_first_reason():
     reasons = "; ".join(
-        f"VM vm-{n} cannot leave h1, since no other host has room" for n in range(30)
+        f"VM vm-{n} cannot leave h1 because no other host has room" for n in range(30)
     )
     short = within(replace(ANSWER, headline=f"Orders: not done. It was refused: {reasons}."), 100)
-    assert short.headline.endswith("VM vm-0 cannot leave h1, since no other host has room; …")
+    assert short.headline.endswith("VM vm-0 cannot leave h1 because no other host has room; …")
 
 
 @pytest.mark.parametrize("name", chaos_evidence.ALL)

@@ -42,7 +42,7 @@ def test_an_error_is_broken_between_words(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(output, "error_width", lambda: WIDTH)
-    sentence = "hosts[0].memory: 'lots' is not a size; write for example 128GiB or 64GiB " * 3
+    sentence = "hosts[0].memory: 'lots' is not a size; use a value such as 128GiB or 64GiB " * 3
     output.error(InvalidInput(sentence))
     lines = capsys.readouterr().err.splitlines()
     assert max(map(len, lines)) <= WIDTH

@@ -48,7 +48,7 @@ class Traffic(traffic_pb2_grpc.TrafficServicer):
     @unary
     async def ReadTraffic(self, request: pb.ReadTrafficRequest) -> pb.ReadTrafficResponse:
         if request.name == "wbe-01":
-            raise NotFound("there is no traffic 'wbe-01'; did you mean web-01?")
+            raise NotFound("traffic 'wbe-01' not found; did you mean web-01?")
         return pb.ReadTrafficResponse(pairs=[p for p in PAIRS if request.name in ("", p.sender)])
 
 

@@ -81,8 +81,8 @@ EXPERIMENTS = {
         estate({"replication": "zfs.h1"}, vm=ON_ZFS, storage={"local": [LOCAL]}),
         *("replication unknown", CRASH, OTHER_CRASH),
     ),
-    "not_modelled": either(estate(storage=NOT_MODELLED), "not modelled of", CRASH, GUEST_CRASH),
-    "other_clusters": either(estate({"other_clusters": "d"}), "may fail too", ARRAY_HANG, CRASH),
+    "not_modelled": either(estate(storage=NOT_MODELLED), "not modelled for", CRASH, GUEST_CRASH),
+    "other_clusters": either(estate({"other_clusters": "d"}), "may also fail", ARRAY_HANG, CRASH),
     "cluster_vms": either(
         estate({"cluster_vms": "d"}, vm={"cluster": "c"}) | WITH_OTHER_CLUSTER,
         *("without VMs", fault("host_crash", ["h1", "h3"]), CRASH),
@@ -93,7 +93,7 @@ EXPERIMENTS = {
     "shared_vcenter": either(estate({"shared_vcenter": "a"}), "vCenter also", CRASH, GUEST_CRASH),
     "shared_services": either(
         estate({"shared_services": "a"}, services=[{"name": "s", "needs": [{"any": "a"}]}]),
-        *("may have peers", CRASH, fault("guest_crash", "b", about="b")),
+        *("may contain peers", CRASH, fault("guest_crash", "b", about="b")),
     ),
     "datastore": either(
         estate({"datastore": {"tank": "a"}}, vm=ON_TANK, storage=ARRAY | {"local": [LOCAL]}),
@@ -107,12 +107,12 @@ EXPERIMENTS = {
         estate({"preferred_host": "h1"}, hosts=2, storage={"pools": [VSAN]}),
         *("preferred vSAN host", CABLE, CRASH),
     ),
-    "ha": either(estate({"ha": "c"}), "assumed to be on", CRASH, ARRAY_HANG),
+    "ha": either(estate({"ha": "c"}), "assumed to be enabled", CRASH, ARRAY_HANG),
     "no_ha": either(
-        estate({"no_ha": "c"}, cluster={"ha": False}), "assumed to be off", CRASH, ARRAY_HANG
+        estate({"no_ha": "c"}, cluster={"ha": False}), "assumed to be disabled", CRASH, ARRAY_HANG
     ),
     "storage_fault": either(
-        estate({"storage_fault": "c"}), "storage_fault unknown", CABLE, MANAGEMENT_CUT
+        estate({"storage_fault": "c"}), "unknown storage_fault", CABLE, MANAGEMENT_CUT
     ),
     "manager": either(estate({"manager": "a"}), "management VM unknown", CRASH, OTHER_CRASH),
     "qdevice": either(
@@ -120,21 +120,21 @@ EXPERIMENTS = {
         *("QDevice unknown", fault("host_crash", ["h1", "h2"]), CRASH),
     ),
     "autostart": either(
-        estate({"autostart": "a"}, vm={"ha": False}), "onboot unknown", REBOOT, CRASH
+        estate({"autostart": "a"}, vm={"ha": False}), "unknown onboot setting", REBOOT, CRASH
     ),
     "initial_host": either(
         estate({"initial_host": "a"}),
-        *("real host unknown", OTHER_CRASH, fault("host_crash", "h2", about="b")),
+        *("actual host unknown", OTHER_CRASH, fault("host_crash", "h2", about="b")),
     ),
     "containers": either(estate({"containers": "a"}), "containers assumed", MAINTENANCE, CRASH),
-    "memory_used": either(estate({"memory_used": "c"}), "used memory of VMs", MAINTENANCE, CRASH),
+    "memory_used": either(estate({"memory_used": "c"}), "VM memory usage", MAINTENANCE, CRASH),
     "host_memory": (
-        "no listed VM explains",
+        "no listed VM accounts for",
         (estate({"host_memory": {"h2": "5GiB"}}, hosts=2, host={"dom0": "none"}, vm=LARGE), CRASH),
         (estate({"host_memory": {"h2": "4GiB"}}, hosts=2, host={"dom0": "none"}, vm=LARGE), CRASH),
     ),
     "measured_dom0": (
-        "may be partly cache",
+        "may include cache",
         (estate(hosts=2, host=MEASURED, vm=LARGE), CRASH),
         (estate(hosts=2, host=MEASURED, vm={"ha": False}), CRASH),
     ),
@@ -184,16 +184,16 @@ POOL = {"pools": [CEPH]}
         (estate({"capacity": "tank"}), ["--lose", "datastore:tank"], "size unknown", False),
         (estate({"mhz": {"h1": 2600}}), BUY, "CPU speed unknown", True),
         (estate({"mhz": {"h1": 2600}}), LOSE, "CPU speed unknown", False),
-        (estate(hosts=2, host=MEASURED, vm=LARGE), LOSE, "partly cache", True),
-        (estate(hosts=2, host=MEASURED), LOSE, "partly cache", False),
-        (estate(host=MEASURED), ["--question", "fewest-hosts"], "partly cache", True),
-        (estate(host=MEASURED), BUY, "partly cache", False),
+        (estate(hosts=2, host=MEASURED, vm=LARGE), LOSE, "include cache", True),
+        (estate(hosts=2, host=MEASURED), LOSE, "include cache", False),
+        (estate(host=MEASURED), ["--question", "fewest-hosts"], "include cache", True),
+        (estate(host=MEASURED), BUY, "include cache", False),
         (estate(storage=POOL), [], "per OSD", True),
         (estate(storage=POOL), LOSE, "per OSD", True),
         (estate(storage=POOL, host={"dom0": "none"}), LOSE, "per OSD", True),
         (estate(storage=POOL, host={"dom0": {"memory": "9GiB"}}), LOSE, "per OSD", False),
         (estate(storage=POOL), BUY, "per OSD", True),
-        (estate(storage=POOL, host=MEASURED), BUY, "new hosts keep 20 GiB", True),
+        (estate(storage=POOL, host=MEASURED), BUY, "new hosts reserve 20 GiB", True),
         (estate(storage=POOL), ["--question", "oversized"], "per OSD", False),
         (estate(storage=REPLICATED, vm=ON_ZFS), [], "ZFS cache", True),
         (estate(storage={"local": [LOCAL]}, vm=ON_ZFS), [], "ZFS cache", False),
@@ -237,7 +237,7 @@ def test_only_a_large_vm_of_a_host_is_its_storage_controller(tmp_path, memory, i
 def test_a_survey_names_a_measured_dom0_if_room_was_short(tmp_path, fusion, vm, is_named):
     file = written(tmp_path, estate(hosts=2, host=MEASURED, vm=vm))
     said = fusion("chaos", "survey", file, "--quick", "--jobs", "1", "--json")
-    assert ("partly cache" in said.out) == is_named
+    assert ("include cache" in said.out) == is_named
 
 
 @pytest.mark.parametrize(("uncounted", "is_doubted"), [("4GiB", False), ("5GiB", True)])
@@ -262,4 +262,4 @@ def test_a_move_names_the_memory_that_the_present_hosts_use(tmp_path, fusion, ke
     design = {"hosts": estate(host={"dom0": {"memory": kept}})["hosts"]}
     (into := tmp_path / "design.yaml").write_text(yaml.safe_dump(design))
     said = fusion("study", written(tmp_path, estate(host=MEASURED)), "--into", str(into))
-    assert ("use up to 20 GiB themselves" in " ".join(said.out.split())) == is_named
+    assert ("use up to 20 GiB for themselves" in " ".join(said.out.split())) == is_named

@@ -188,7 +188,7 @@ def test_a_launch_that_breaks_exits_1(launch: Launch, fusion: Fusion) -> None:
     launch("broken")
     said = fusion("up")
     assert said.code == 1
-    assert said.err.endswith("error: host cna-02 does not start\n")
+    assert said.err.endswith("error: host cna-02 failed to start\n")
 
 
 def test_a_launcher_that_dies_is_quoted(launch: Launch, fusion: Fusion) -> None:
@@ -255,7 +255,7 @@ def test_what_a_killed_launcher_wrote_before_is_not_taken_for_the_reason(
     said = fusion("up")
     assert said.code == 1
     assert said.err.splitlines() == [
-        "error: the launcher ended (killed by signal 9) before the datacenter was up"
+        "error: the launcher exited (killed by signal 9) before the datacenter was up"
     ]
 
 

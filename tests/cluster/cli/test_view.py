@@ -163,11 +163,11 @@ def test_the_steps_of_a_launch_are_shown_as_they_come() -> None:
 def test_one_host_and_no_vms_are_counted_too() -> None:
     file = StringIO()
     display = LaunchDisplay(Console(file=file, width=80))
-    display.update(LaunchProgress(LaunchStep.VRM, 1, 1, "the VRM answers"))
+    display.update(LaunchProgress(LaunchStep.VRM, 1, 1, "the VRM is responding"))
     display.update(LaunchProgress(LaunchStep.HOSTS, 1, 1))
     display.update(LaunchProgress(LaunchStep.VMS, 0, 0))
     shown = [line.split("] ")[1] for line in file.getvalue().splitlines()]
-    assert shown == ["VRM: the VRM answers", "hosts 1/1", "VMs 0/0"]
+    assert shown == ["VRM: the VRM is responding", "hosts 1/1", "VMs 0/0"]
 
 
 def test_what_did_not_come_up_is_kept_for_a_warning() -> None:
@@ -201,7 +201,7 @@ def test_health_is_shown_until_the_vrm_falls_silent() -> None:
     picture.problem_lines = ["shop is down"]
     assert {" health: outage", "   shop is down"} <= {*lines_of(picture, 80, 24)}
     picture.updated_at -= 10.0
-    assert {" health: unknown", "   The VRM does not answer"} <= {*lines_of(picture, 80, 24)}
+    assert {" health: unknown", "   The VRM is not responding"} <= {*lines_of(picture, 80, 24)}
 
 
 def test_a_roll_under_way_has_a_line() -> None:

@@ -27,7 +27,7 @@ class FakeClones(ClonesServicer):
     async def CloneVm(self, request: pb.CloneVmRequest) -> vrm.Task:
         self.requests.append(request)
         if not request.clones.count:
-            raise InvalidInput("count: 0 is not possible")
+            raise InvalidInput("count: must be from 1 to 1000, not 0")
         return vrm.Task(
             id="t-000007",
             kind="vm.clone",
@@ -61,4 +61,4 @@ def test_clones_are_requested_as_one_task(fusion: Fusion, fake: FakeClones) -> N
 def test_a_refusal_is_an_error(fusion: Fusion, fake: FakeClones) -> None:
     said = fusion("vm", "clone", "web", "copy", "--count", "0")
     assert (said.code, said.out) == (2, "")
-    assert "count: 0 is not possible" in said.err
+    assert "count: must be from 1 to 1000, not 0" in said.err

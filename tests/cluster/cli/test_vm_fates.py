@@ -17,10 +17,10 @@ def test_summary_report_and_junit_of_a_pass_have_the_vms_that_stay_down(fusion, 
     result = fusion("chaos", "run", file, "--report", str(tmp_path), "--junit", str(junit))
     summary = " ".join(result.out.split())
     assert result.code == 0
-    assert "(expected ≤ 1m); this figure leaves out 3 VMs that are still down." in summary
+    assert "(expected ≤ 1m); this value excludes 3 VMs that are still down." in summary
     page = unescape((tmp_path / "report.html").read_text("utf-8")).partition("</header>")[0]
     for text in (summary, page, junit.read_text("utf-8")):
-        assert f"{STILL_DOWN}; 1 VM returned within 1" in text
+        assert f"{STILL_DOWN}; 1 VM recovered within 1" in text
     fates = json.loads((tmp_path / "report.json").read_text("utf-8"))["vms"]
     assert [fate["kind"] for fate in fates] == ["still-down"] * 3 + ["restarted"]
 
@@ -56,7 +56,7 @@ def observed(fusion, folder, keys, faults, orders):
 def test_an_observation_names_stopped_vms_and_the_services_that_need_them(fusion, tmp_path):
     services = {"services": [{"name": "erp", "needs": [{"all": "db"}]}]}
     why = observed(fusion, tmp_path, services, [], [{"at": 2, "do": "vm stop db"}])
-    assert why == "1 VM is off on purpose: db; 1 service is still down: erp."
+    assert why == "1 VM is intentionally off: db; 1 service is still down: erp."
 
 
 def test_a_vrm_that_dies_after_an_order_leaves_an_observation(fusion, tmp_path):
@@ -72,5 +72,5 @@ def test_a_vm_is_down_after_a_start_that_fails(fusion, tmp_path):
     file = write_experiment(tmp_path, {}, faults, 60, orders=orders, expectations=limit)
     document = json.loads(fusion("chaos", "run", file, "--json").out)
     [fate] = document["vms"]
-    assert (document["verdict"], fate["reason"]) == ("fail", "not started again after an order")
+    assert (document["verdict"], fate["reason"]) == ("fail", "not restarted after an operation")
     assert round(fate["downtime_s"]) == 45

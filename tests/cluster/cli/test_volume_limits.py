@@ -15,8 +15,8 @@ from tests.support.commands.cli_output import Fusion
     [
         ("limit v --total-rate fast", "--total-rate: "),
         ("limit v --total-iops 0", "--total-iops"),
-        ("load v --reads 70", "--reads: needs a load; give --iops or --rate too"),
-        ("load v --profile desktop --iops 5", "--profile: cannot be combined with --iops"),
+        ("load v --reads 70", "--reads: requires --iops or --rate"),
+        ("load v --profile desktop --iops 5", "--profile: can't be combined with --iops"),
         ("load v --profile desktp", "--profile: 'desktp' is not a disk load"),
     ],
 )
@@ -27,12 +27,12 @@ def test_bad_options_are_named(fusion: Fusion, words: str, sentence: str) -> Non
 
 def test_an_audit_with_findings_fails(fusion: Fusion, monkeypatch: pytest.MonkeyPatch) -> None:
     answer = AuditVolumesAnswer(volumes=3, hosts=1, arrays=1, changing=["web"])
-    answer.silent.add(party="cna-02", reason="it does not answer")
+    answer.silent.add(party="cna-02", reason="it is not responding")
     answer.differences.add(party="san-1", vm="db", aspect="swap file", stored="1 GiB", found="none")
     monkeypatch.setattr(volume_audit, "ask", lambda *_: audit_row(answer))
     result = fusion("volume", "audit")
     assert result.code == 1 and result.out.splitlines()[2:] == [
-        "Not compared with cna-02: it does not answer.",
+        "Not compared with cna-02: it is not responding.",
         "Skipped because they are being modified: web.",
         "3 volumes compared with 1 array and 1 host: 1 difference.",
     ]

@@ -61,12 +61,12 @@ def test_a_command_has_its_key_and_type(fusion: Fusion) -> None:
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        ("register", "VM: name the VM"),
-        ("register b --key 0", "--key: give a number"),
-        (f"register b --key {1 << 64}", "--key: give a number"),
-        ("preempt b --key no", "--key: give a number from 0"),
-        ("release b --key 1", "--key: this only goes with"),
-        ("--victim a", "--victim: this only goes with preempt"),
+        ("register", "VM: specify the VM"),
+        ("register b --key 0", "--key: must be a number"),
+        (f"register b --key {1 << 64}", "--key: must be a number"),
+        ("preempt b --key no", "--key: must be a number from 0"),
+        ("release b --key 1", "--key: only valid with"),
+        ("--victim a", "--victim: only valid with preempt"),
     ],
 )
 def test_wrong_words_are_refused(fusion: Fusion, words: str, said: str) -> None:

@@ -117,7 +117,7 @@ def test_a_copy_may_have_a_name_a_size_both_or_neither(fusion: Fusion) -> None:
     ):
         created = fusion("volume", "create", *words, "--from", "data/s1")
         assert created.out == f"{told} thin data/s1: created in 2s\n"
-    assert "SIZE: give the size of the volume" in fusion("volume", "create").err
+    assert "SIZE: specify the volume size" in fusion("volume", "create").err
 
 
 def test_snapshots_are_taken_and_listed(fusion: Fusion) -> None:
@@ -138,7 +138,7 @@ def test_snapshots_are_taken_and_listed(fusion: Fusion) -> None:
 
 def test_a_size_without_a_meaning_is_refused(fusion: Fusion) -> None:
     assert "SIZE: 'much' is not a size" in fusion("volume", "create", "much").err
-    assert "give one name" in fusion("volume", "create", "a", "b", "1GiB").err
+    assert "expected one name" in fusion("volume", "create", "a", "b", "1GiB").err
 
 
 def test_volumes_are_listed(fusion: Fusion) -> None:

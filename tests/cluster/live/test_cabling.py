@@ -119,7 +119,7 @@ def test_namespaces_are_refused_where_they_cannot_be_had(monkeypatch: pytest.Mon
 
 def test_a_ray_of_somebody_else_has_no_namespaces_of_ours(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("RAY_ADDRESS", "127.0.0.1:1")
-    with pytest.raises(Refused, match=r"--netns: .*; leave out RAY_ADDRESS"):
+    with pytest.raises(Refused, match=r"--netns: .*; remove RAY_ADDRESS"):
         prepare(
             "demo",
             speed=None,

@@ -189,7 +189,7 @@ def test_a_host_is_powered_off_in_good_order_until_it_is_healed(run: RunState) -
     async def play(injector: LiveInjector, machine: Machine) -> None:
         name, other = await injector.inject(off), await injector.inject(crash)
         health = await injector.health(name)
-        assert (health.acting, health.detail) == (True, "cna-01 without power")
+        assert (health.acting, health.detail) == (True, "cna-01 lost power")
         await injector.heal(name)
         assert "cna-01" not in machine.on  # by the other fault
         await injector.heal(other)
@@ -211,7 +211,7 @@ def test_a_host_without_power_stays_off(run: RunState) -> None:
         assert machine.on == {"cna-01": 2}
         only = await injector.inject(replace(crash, targets=("cna-02",)))
         health = await injector.health(only)
-        assert (health.acting, health.detail) == (False, "cna-02 had no power before")
+        assert (health.acting, health.detail) == (False, "cna-02 was already powered off")
         await injector.heal(only)
         assert machine.on == {"cna-01": 2}
 
@@ -227,7 +227,7 @@ def test_a_reboot_is_one_order_and_leaves_nothing_to_undo(run: RunState) -> None
         assert (health.acting, health.detail) == (True, "cna-01, cna-02 rebooted")
         await injector.heal(name)
         machine.on.pop("cna-02")
-        with pytest.raises(Refused, match="cna-02 has no power, and cannot be rebooted"):
+        with pytest.raises(Refused, match="cna-02 is powered off and cannot be rebooted"):
             await injector.inject(reboot)
         assert injector.under_way() == []
 
@@ -242,10 +242,10 @@ def test_what_nobody_can_feel_here_is_refused(run: RunState) -> None:
     async def play(injector: LiveInjector, machine: Machine) -> None:
         with pytest.raises(Refused, match="cna-01 has no running process"):
             await injector.inject(stolen)
-        with pytest.raises(Refused, match="launch it on a cluster of several with 'fusion up --r"):
+        with pytest.raises(Refused, match="launch it on a multi-node cluster with 'fusion up --r"):
             await injector.inject(node)
         replace(run, ray_address="10.0.0.1:6379").save()
-        with pytest.raises(Refused, match="cna-01 has no living process"):
+        with pytest.raises(Refused, match="cna-01 has no running process"):
             await injector.inject(node)
         assert injector.under_way() == []
 

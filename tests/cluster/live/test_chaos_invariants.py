@@ -50,8 +50,8 @@ def test_a_vm_elsewhere_or_nowhere_is_told() -> None:
 def test_hosts_that_grant_more_than_they_have_are_told() -> None:
     hosts = [a_host("a", used_mhz=101.0), a_host("b", used_bytes=5 * GIB)]
     assert find_violations(vrm_pb2.Status(), hosts) == [
-        "host a grants more CPU than it has",
-        "host b grants more memory than it has",
+        "host a is granting more CPU than it has",
+        "host b is granting more memory than it has",
     ]
 
 

@@ -161,7 +161,7 @@ def test_after_the_death_of_a_copy_all_workers_are_usual_ones(server: ForkServer
 def test_a_copy_that_hangs_is_ended(server: ForkServer) -> None:
     usual = worker_of(server, "hangs", hurried=True)
     assert not usual["is_copy"]
-    assert "does not answer" in usual["errors"]
+    assert "is not responding" in usual["errors"]
     eventually("it has ended", lambda: look_up(int(usual["errors"].split()[0])) is None)
 
 
@@ -173,7 +173,7 @@ def test_a_server_that_hangs_makes_no_second_worker_later(server: ForkServer) ->
     finally:
         os.kill(server.pid, signal.SIGCONT)
     assert not usual["is_copy"]
-    assert f"process {server.pid} does not answer" in usual["errors"]
+    assert f"process {server.pid} is not responding" in usual["errors"]
     server.path.hardlink_to(server.path.with_name("kept"))
     assert worker_of(server, "works")["is_copy"]  # it has served the late request before
     children = Path(f"/proc/{server.pid}/task/{server.pid}/children")

@@ -42,7 +42,7 @@ def test_a_new_target_breaks_connections_and_gets_the_next_ones() -> None:
         forwarders.follow({address: two})
         assert await reader.read() == b""
         assert (await first_line(address))[0] == b"two\n"
-        with pytest.raises(FusionError, match=f"port {address.split(':')[1]} is taken"):
+        with pytest.raises(FusionError, match=f"port {address.split(':')[1]} is in use"):
             await Forwarders().listen({address: ""})
 
     asyncio.run(scenario())

@@ -42,5 +42,7 @@ def test_packed_hosts_are_cut_in_consecutive_groups() -> None:
 
 @pytest.mark.parametrize("name", ["vrm", "bmc", "arbiter", "gateway", "launcher", "chassis-0"])
 def test_names_of_other_parties_are_refused(name: str) -> None:
-    with pytest.raises(InvalidInput, match=f"'{name}' is reserved for another component"):
+    with pytest.raises(
+        InvalidInput, match=f"'{name}' is reserved for another datacenter component"
+    ):
         lay_out(datacenter(name, hosts_per_actor=2))

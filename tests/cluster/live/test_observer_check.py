@@ -101,7 +101,7 @@ def test_a_grafana_without_the_health_check_may_stay(launch, monkeypatch):
         ("old,source", ["cannot query Prometheus (HTTP 502"], "not loaded"),
         ("dashboard", ["not loaded the dashboard fusion-datacenter"], "data source"),
         ("plugin,dashboard", ["plugin is missing", "not loaded the dashboard"], "cannot query"),
-        ("stuck", ["doesn't respond to data source requests"], "plugin for"),
+        ("stuck", ["doesn't respond to data source requests"], "plugin is missing"),
     ],
 )
 def test_a_grafana_that_cannot_show_dashboards_is_ended(
@@ -147,10 +147,10 @@ def test_a_program_that_never_becomes_ready_is_given_up(launch, monkeypatch, tmp
         (
             "#!/bin/sh\necho 'Error: no database'; echo bye; exit 1",
             0o755,
-            "has: Error: no database",
+            "says: Error: no database",
         ),
-        ("no program", 0o755, "grafana does not start: "),
-        ("#!/bin/sh\n", 0o644, "you may not execute"),
+        ("no program", 0o755, "grafana failed to start: "),
+        ("#!/bin/sh\n", 0o644, "you don't have permission to execute"),
     ],
 )
 def test_a_broken_program_is_explained(launch, script, mode, words):
@@ -168,14 +168,14 @@ def test_any_error_in_the_search_for_a_program_spares_the_launch(launch, monkeyp
     monkeypatch.setattr(programs, "_grafana_home", fail)
     launch.start()
     assert launch.running == ["prometheus"]
-    assert launch.problem("grafana") == "grafana does not start: a loop of links"
+    assert launch.problem("grafana") == "grafana failed to start: a loop of links"
 
 
 def test_a_server_on_the_port_is_not_taken_for_prometheus(launch):
     with socket.create_server(("127.0.0.1", launch.ports["prometheus"])):
         launch.start()
     assert launch.running == []
-    assert f"has taken port {launch.ports['prometheus']}" in launch.problem("prometheus")
+    assert f"port {launch.ports['prometheus']} is in use" in launch.problem("prometheus")
     assert "grafana was not started" in launch.problem("grafana")
 
 

@@ -194,10 +194,10 @@ def test_word_of_an_old_death_does_not_touch_the_new_process(
 
 
 def test_a_host_that_does_not_start_says_why(supply: PowerSupply, workshop: Workshop) -> None:
-    workshop.broken = "the port is taken"
-    with pytest.raises(FusionError, match="the port is taken"):
+    workshop.broken = "the port is in use"
+    with pytest.raises(FusionError, match="the port is in use"):
         asyncio.run(supply.on("a"))
-    assert supply.failures == ["host a cannot be started: the port is taken"]
+    assert supply.failures == ["host a cannot be started: the port is in use"]
     workshop.broken = ""
     assert asyncio.run(supply.on("a")) == 2
 

@@ -89,7 +89,7 @@ def test_a_report_says_that_the_alerts_could_not_be_read(tmp_path, status, body)
     assert f"HTTP {status}" in run["why_no_alerts"]
     for text in (answer_of(evidence).text(), told(evidence)):
         assert f"alerts: could not be read: {run['why_no_alerts']}" in text
-    assert "Without Prometheus" not in told(evidence)
+    assert "didn't use Prometheus" not in told(evidence)
 
 
 def test_a_run_that_nobody_observes_has_no_such_notice(tmp_path):

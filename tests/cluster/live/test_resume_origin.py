@@ -307,7 +307,7 @@ def test_stores_are_copied_again_if_one_changes_meanwhile(monkeypatch: pytest.Mo
 def test_a_resumed_run_is_not_repeated() -> None:
     folder = ended_run(1)
     LaunchRecord(resumed_from="/states/base").save(folder)
-    with pytest.raises(Refused, match="a resumed run cannot be repeated"):
+    with pytest.raises(Refused, match="a resumed run cannot be replayed"):
         read_live_record(folder)
 
 

@@ -18,7 +18,7 @@ def own_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_name_is_held_once() -> None:
     first = NameClaim("demo")
-    with pytest.raises(Refused, match="demo is running already"):
+    with pytest.raises(Refused, match="demo is already running"):
         NameClaim("demo")
     NameClaim("another")
     assert first.datacenter == "demo"
@@ -27,7 +27,7 @@ def test_a_name_is_held_once() -> None:
 def test_a_living_launcher_counts_also_without_its_lock() -> None:
     state = RunState("demo", "", identify(os.getppid(), "launcher"), "up")
     state.save()
-    with pytest.raises(Refused, match="demo is running already"):
+    with pytest.raises(Refused, match="demo is already running"):
         NameClaim("demo")
     assert state.file.exists()
 

@@ -54,7 +54,7 @@ def test_vms_that_never_run_hold_up_no_launch(monkeypatch: pytest.MonkeyPatch) -
 
 
 def test_a_launch_whose_vrm_is_silent_fails(monkeypatch: pytest.MonkeyPatch) -> None:
-    with pytest.raises(FusionError, match="the VRM does not answer"):
+    with pytest.raises(FusionError, match="the VRM is not responding"):
         asyncio.run(watched(monkeypatch, []).wait_for_vms())
 
 

@@ -32,24 +32,27 @@ def probe(**given):
     ("file", "mistake"),
     [
         (keys({}), "program.run: missing"),
-        (keys({"run": "sleep 1"}), "a command is a list, since no shell reads it"),
-        (keys({"run": [""]}), "the first word names the program"),
+        (
+            keys({"run": "sleep 1"}),
+            "a command must be a list, because it isn't run through a shell",
+        ),
+        (keys({"run": [""]}), "the first item is the program name"),
         (keys({"run": ["a", 1.10]}), "put it in quotes"),
         (keys({"run": ["a", "${data}"]}), "did you mean ${DATA}?"),
-        (keys({"run": ["a", "${VM"]}), "is not closed"),
+        (keys({"run": ["a", "${VM"]}), "unclosed ${"),
         (keys({"run": ["a\0"]}), "null character"),
         (keys(RUN | {"ready": {}}), "run, tcp or http is missing"),
-        (keys(RUN | {"ready": {"tcp": 1, "http": 1}}), "tcp and http exclude each other"),
-        (keys(RUN | {"ready": {"http": "/health"}}), "not a port with a path"),
-        (keys(RUN | {"stop_timeout": "6s"}), "longer than the shutdown of the VM"),
+        (keys(RUN | {"ready": {"tcp": 1, "http": 1}}), "tcp and http can't be used together"),
+        (keys(RUN | {"ready": {"http": "/health"}}), "not a port and path"),
+        (keys(RUN | {"stop_timeout": "6s"}), "longer than the VM's shutdown time"),
         (keys(RUN | {"environment": {"A=B": "c"}}), "not a variable name"),
         (keys(RUN | {"files": {"../a": "b"}}), "not a path inside DATA"),
-        (probe(run=["echo", "${VM}"]), "'${VM}' has no value"),
-        (probe(tcp="db-1"), "not a VM with a port"),
+        (probe(run=["echo", "${VM}"]), "'${VM}' is not defined"),
+        (probe(tcp="db-1"), "not a VM and port"),
         (probe(tcp="db-3:1"), "'db-3' is not a VM with a program"),
         (probe(http="https://db-1/"), "not a plain HTTP URL"),
         (probe(tcp="db-1:1", every="1ms"), "too often"),
-        (keys(probes=[{"name": "p", "tcp": "db-1:1"}] * 2), "also the name of probes[0]"),
+        (keys(probes=[{"name": "p", "tcp": "db-1:1"}] * 2), "already used by probes[0]"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
@@ -102,10 +105,10 @@ def test_refusals_before_anything_starts(start, file, options, refusal):
 @pytest.mark.parametrize(
     ("texts", "mistake"),
     [
-        (["db-1:5432"], "is not PORT=VM:PORT"),
-        (["70000=db-1:1"], "is not PORT=VM:PORT"),
-        (["1=db-3:1"], "no VM 'db-3' has a program"),
-        (["5=db-1:1", "5=db-2:1"], "port 5 is given twice"),
+        (["db-1:5432"], "is not in the form PORT=VM:PORT"),
+        (["70000=db-1:1"], "is not in the form PORT=VM:PORT"),
+        (["1=db-3:1"], "no VM 'db-3' with a program"),
+        (["5=db-1:1", "5=db-2:1"], "port 5 is specified twice"),
     ],
 )
 def test_wrong_ports(texts, mistake):
@@ -142,7 +145,7 @@ def test_several_machines_are_refused():
 def test_a_launch_names_the_limits_that_it_does_not_apply():
     limited = VM | {"program": RUN, "cpu": {"limit": 500}}
     (note,) = notes_on_limits(load(NO_FILE, replaced=keys(vms=[limited])))
-    assert note.startswith("processor limits do not apply to the programs of db-1")
+    assert note.startswith("CPU limits don't apply to the programs in db-1")
     assert notes_on_limits(load(NO_FILE, replaced=keys())) == []
 
 

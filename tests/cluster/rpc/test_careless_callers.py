@@ -45,15 +45,19 @@ ORDERS = [
     ("EnterMaintenance", vrm_pb2.MaintenanceOrder(host="cna-01", vms=NOTHING), "vms: 77"),  # type: ignore[arg-type]
     ("CreateVm", created(restart_priority=NOTHING), "restart_priority: 77"),
     ("CreateVm", created(vnics=[common_pb2.Vnic(network="n", kind=NOTHING)]), "vnics.kind: 77"),  # type: ignore[arg-type]
-    ("CreateVm", created(workload=STEPS), "not of one length"),
-    ("CreateVm", created(memory=common_pb2.GuestMemory(write_set_bytes=[1])), "not of one length"),
+    ("CreateVm", created(workload=STEPS), "have different lengths"),
+    (
+        "CreateVm",
+        created(memory=common_pb2.GuestMemory(write_set_bytes=[1])),
+        "have different lengths",
+    ),
     (
         "CreateVm",
         created(memory=common_pb2.GuestMemory(random_share=math.nan)),
-        "vm.memory_profile: the shares of the mix add up to nan",
+        "vm.memory_profile: the shares in the mix add up to nan",
     ),
     ("CreateVm", created(workload=HECTIC), "workload.mean_gap: 1e-09 s is too short"),
-    ("CreateVm", created(workload=FAR_OFF), "workload.phase: 1e+300 is not a duration"),
+    ("CreateVm", created(workload=FAR_OFF), "workload.phase: 1e+300 is not a valid duration"),
     ("CreateVm", created(vcpu_mhz=0.5), "did you mean 0.5GHz?"),
 ]
 
@@ -85,7 +89,7 @@ NEWS = [
     ("Register", registered(incarnation=HUGE), "hosts.incarnation: 18446744073709551615"),
     ("Register", registered(sequence=HUGE), "sequence: 18446744073709551615"),
     ("Register", registered(epoch=[HUGE]), "vms.epoch: 18446744073709551615"),
-    ("Register", registered(state=[77]), "vms.state: there is no state 77"),
+    ("Register", registered(state=[77]), "vms.state: unknown state 77"),
     ("Report", reported(HUGE), "memory_used_bytes: 18446744073709551615"),
 ]
 

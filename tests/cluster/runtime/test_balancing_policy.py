@@ -94,9 +94,9 @@ def test_a_record_has_copies_of_the_policies(tmp_path: Path) -> None:
     [
         (
             "overload: treshold",
-            r"drs.overload: there is no policy 'treshold'; did you mean th",
+            r"drs.overload: unknown policy 'treshold'; did you mean th",
         ),
-        ("selection: pack", r"drs.selection: there is no policy 'pack'; there are: minimum-"),
+        ("selection: pack", r"drs.selection: unknown policy 'pack'; available: minimum-"),
         ("destination: 'mine.py:Mine'", r"drs.destination: no file mine.py in "),
         ("destination: 'mine.py'", r"drs.destination: 'mine.py' doesn't name a policy"),
     ],

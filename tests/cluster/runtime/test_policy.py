@@ -103,7 +103,7 @@ class Mine:
         ("Decision('h9')", "chose host 'h9', which does not exist"),
         ("Decision('h1')", "chose host h1, which cannot take VM vm now"),
         ("Decision(7)", "chose host 7, which does not exist"),
-        ("'h0'", "returned 'h0'; a Decision is needed"),
+        ("'h0'", "returned 'h0'; expected a Decision"),
         ("hosts.cores.sort()", "failed: ValueError: .*read-only.*"),
     ],
 )

@@ -139,7 +139,7 @@ hosts: [{name: "h{}", count: 4, cores: 16, mhz: 2000, memory: 16GiB, dom0: none}
 vms: [{name: "vm-{}", count: 8, vcpus: 1, mhz: 1000, memory: 4GiB}]
 """,
             4,
-            "cluster c keeps 25 % of its CPU and 25 % of its memory free",
+            "cluster c reserves 25 % of its CPU and 25 % of its memory",
         ),
         (  # VMs without a host are none that admission control counts
             """
@@ -150,7 +150,7 @@ vms:
   - {name: "away-{}", count: 2, vcpus: 1, mhz: 1000, memory: 12GiB, pinned_to: h1}
 """,
             3,
-            "cluster c keeps 25 % of its CPU and 25 % of its memory free",
+            "cluster c reserves 25 % of its CPU and 25 % of its memory",
         ),
         (
             """
@@ -191,7 +191,7 @@ hosts: [{name: "h{}", count: 2, cores: 16, mhz: 2000, memory: 32GiB, dom0: none}
 vms: [{name: ft, vcpus: 1, mhz: 1000, memory: 4GiB, fault_tolerance: true}]
 """,
             3,
-            "may have at most 4 protected VMs with 8 vCPUs",
+            "limited to 4 protected VMs with 8 vCPUs",
         ),
         (
             """

@@ -49,7 +49,7 @@ def main() -> int:
     print("a library says hello", flush=True)
     tell(LaunchProgress(LaunchStep.RAY, 0, 1, "starting Ray"))
     if manner == "broken":
-        tell(LaunchProgress(LaunchStep.FAILED, text="host cna-02 does not start"))
+        tell(LaunchProgress(LaunchStep.FAILED, text="host cna-02 failed to start"))
         return 1
     with ExitStack() as stack:
         port = 1  # without a server, since no call is made

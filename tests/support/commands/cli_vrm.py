@@ -110,7 +110,7 @@ class FakeVrm(VrmServicer):
                 time_s=4.0,
                 kind="host.disconnected",
                 severity=vrm.SEVERITY_WARNING,
-                message="host cna-02 [r1] is silent",
+                message="host cna-02 [r1] is not responding",
                 host="cna-02",
             ),
         ]
@@ -168,14 +168,14 @@ class FakeVrm(VrmServicer):
     async def ListClusters(self, request: Any) -> vrm.ListClustersReply:
         found = [c for c in self._clusters() if not request.names or c.name in request.names]
         if request.names and not found:
-            raise NotFound(f"there is no cluster {request.names[0]}")
+            raise NotFound(f"cluster {request.names[0]} not found")
         return vrm.ListClustersReply(clusters=found)
 
     @unary
     async def ListHosts(self, request: Any) -> vrm.ListHostsAnswer:
         found = [h for h in self.hosts if not request.names or h.spec.name in request.names]
         if request.names and not found:
-            raise NotFound(f"there is no host {request.names[0]}; did you mean cna-01?")
+            raise NotFound(f"host {request.names[0]} not found; did you mean cna-01?")
         return vrm.ListHostsAnswer(hosts=found)
 
     @unary
@@ -199,7 +199,7 @@ class FakeVrm(VrmServicer):
         for vm in self.vms:
             if name in (vm.id, vm.spec.name):
                 return vm
-        raise NotFound(f"there is no VM {name}; did you mean web-01?")
+        raise NotFound(f"VM {name} not found; did you mean web-01?")
 
     def _order(self, order: Any, kind: str, action: VmAction) -> vrm.Task:
         self.orders.append(order)
@@ -229,7 +229,7 @@ class FakeVrm(VrmServicer):
     async def CreateVm(self, request: Any) -> vrm.Task:
         self.orders.append(request)
         if any(vm.spec.name == request.spec.name for vm in self.vms):
-            raise InvalidInput(f"there is a VM {request.spec.name} already; choose another name")
+            raise InvalidInput(f"VM {request.spec.name} already exists; choose another name")
         vm = a_vm(len(self.vms) + 1, request.spec.name, VmState.STOPPED)
         vm.spec.CopyFrom(request.spec)
         self.vms.append(vm)
@@ -291,7 +291,7 @@ class FakeVrm(VrmServicer):
             if host.spec.name == order.host:
                 host.state = HOST_STATES[state]
                 return self._task_of(kind, order.host, order.host)
-        raise NotFound(f"there is no host {order.host}; did you mean cna-01?")
+        raise NotFound(f"host {order.host} not found; did you mean cna-01?")
 
     @unary
     async def MigrateVm(self, request: Any) -> vrm.Task:
@@ -325,7 +325,7 @@ class FakeVrm(VrmServicer):
 
     def _known(self, task_id: str) -> vrm.Task:
         if task_id not in self.tasks:
-            raise NotFound(f"there is no task {task_id}")
+            raise NotFound(f"task {task_id} not found")
         return self.tasks[task_id]
 
     @unary

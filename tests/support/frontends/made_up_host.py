@@ -116,7 +116,7 @@ class MadeUpHost:
 
     async def create_volume(self, pool: Pool, wanted: WantedVolume) -> Volume:
         if any(wanted.name == each.name for each in pool.volumes):
-            raise Refused(f"there is a volume {wanted.name} already")
+            raise Refused(f"volume {wanted.name} already exists")
         made = Volume(
             wanted.name,
             f"{pool.path}/vol-{len(pool.volumes):08d}-new",
@@ -136,7 +136,7 @@ class MadeUpHost:
     async def create(self, wanted: Wanted) -> Machine:
         same = [each for each in self._machines.values() if wanted.name == each.name]
         if same and same[0].uuid != wanted.uuid:
-            raise Refused(f"there is a VM {wanted.name} already")
+            raise Refused(f"VM {wanted.name} already exists")
         if same:
             for size in Size:
                 await self.resize(same[0], size, getattr(wanted, size), now=False, lasting=True)
@@ -203,7 +203,7 @@ class MadeUpHost:
         """The host in ``destination`` is the name of another one."""
         found = [host for name, host in self._others.items() if name in destination]
         if not found or found[0] is self:
-            raise Refused(f"{destination} is no other host of this datacenter")
+            raise Refused(f"{destination} is not another host in this datacenter")
         del self._machines[machine.uuid]
         gone = replace(machine, id=-1)
         self.send(gone, Event.STOPPED, 3)
@@ -219,7 +219,7 @@ class MadeUpHost:
 
     async def order(self, machine: Machine, order: MachineOrder) -> None:
         if not self.manager_answers:
-            raise Unreachable("the VRM does not answer")
+            raise Unreachable("the VRM is not responding")
         match order, machine.state:
             case MachineOrder.START, State.OFF:
                 self._start(machine)

@@ -33,7 +33,7 @@ def loaded(folder: Path, settings: str) -> Datacenter:
     [
         (
             "drs: {exceptions: [{vms: [db-1, db-9], automation: manual}]}",
-            "clusters[0].drs.exceptions[0].vms[1]: 'db-9' is not a VM of cluster production; "
+            "clusters[0].drs.exceptions[0].vms[1]: 'db-9' is not a VM in cluster production; "
             "did you mean db-3?",
         ),
         (
@@ -43,13 +43,13 @@ def loaded(folder: Path, settings: str) -> Datacenter:
         ),
         (
             "rules: [{name: r, kind: keep-apart, vms: [db-1, old]}]",
-            "clusters[0].rules[0].vms[1]: VM old is in cluster test, not in production; name a VM "
-            "of production",
+            "clusters[0].rules[0].vms[1]: VM old is in cluster test, not production; specify a VM "
+            "in production",
         ),
         (
             "rules: [{name: r, kind: vms-to-hosts, vms: db-1, hosts: test-1}]",
-            "clusters[0].rules[0].hosts[0]: host test-1 is in cluster test, not in production; "
-            "name a host of production",
+            "clusters[0].rules[0].hosts[0]: host test-1 is in cluster test, not production; "
+            "specify a host in production",
         ),
         (
             "rules: [{name: r, kind: keep-apart, vms: 'db-*'}, "
@@ -60,13 +60,15 @@ def loaded(folder: Path, settings: str) -> Datacenter:
             "rules: [{name: a, kind: keep-apart, vms: 'db-*'}, "
             "{name: b, kind: keep-together, vms: [db-1, db-2]}]",
             "clusters[0].rules[1]: rules 'a' (db-* must be on different hosts) and 'b' (db-1, db-2 "
-            "must be on one host) contradict each other: db-1 and db-2 cannot do both; change or "
+            "must be on the same host) contradict each other: db-1 and db-2 cannot do both; change "
+            "or "
             "disable one of them",
         ),
         (
             "rules: [{name: a, kind: keep-apart, vms: [db-1, db-2, db-3]}]",
-            "clusters[0].rules[0]: rule 'a' (db-1, db-2, db-3 must be on different hosts) cannot "
-            "be satisfied: 3 VMs need a host each, and 2 are possible; change it, or use should",
+            "clusters[0].rules[0]: rule 'a' (db-1, db-2, db-3 must be on different hosts) can't be "
+            "satisfied: 3 VMs each need their own host, but the rules allow only 2; change it, or "
+            "make it a 'should' rule",
         ),
     ],
 )

@@ -55,7 +55,7 @@ def test_the_file_and_the_question_have_the_same_limits(
 def test_vms_beyond_the_limit_have_no_host(written) -> None:
     launch = place_launch(load(written("vcpus_per_core: 0.5")), {})
     assert len(launch.row_of) == 8
-    shortage = "4 lack room under the limit of vCPUs per core (at most 0, 4 needed)"
+    shortage = "4 lack room under the vCPUs-per-core limit (at most 0, 4 needed)"
     assert shortage in launch.why_none["vm-10"]
 
 

@@ -331,9 +331,9 @@ def test_invalid_trace_files(write: Write) -> None:
     found = write.vm_mistakes(f"name: 'a-{{}}', {SMALL}, workload: {{kind: traces, folder: day}}")
     place = "vms[0].workload.folder"
     assert found == (
-        f"{place}: day/b is empty; write one CPU percentage a line",
-        f"{place}: day/c, line 2: a load of -2 % is negative; write 0 to 100",
-        f"{place}: day/d, line 2: a load of 101 % is over 100; write 0 to 100",
+        f"{place}: day/b is empty; it needs one CPU percentage per line",
+        f"{place}: day/c, line 2: a load of -2 % is negative; must be from 0 to 100",
+        f"{place}: day/d, line 2: a load of 101 % is over 100; must be from 0 to 100",
         f"{place}: day/e, line 2: 'x' is not a percentage from 0 to 100",
         f"{place}: day/f starts like UTF-16 text, but isn't valid; save it as UTF-8",
     )
@@ -473,14 +473,14 @@ def test_files_that_are_not_a_yaml_mapping(write: Write, text: str, sentence: st
         (
             "mhz: 2,6GHz",
             "mhz",
-            "'2,6GHz' has a comma, which ends a value inside braces; write 2.6GHz",
+            "'2,6GHz' contains a comma, which ends a value inside braces; use 2.6GHz",
         ),
-        ("workload: {kind: constant, percent: 12,5}", "workload.percent", "write 12.5"),
-        ("workload: {percent: 12, 5%, kind: constant}", "workload.percent", "write 12.5%"),
-        ("memory: 2,048MiB", "memory", "write 2048MiB, or 2.048MiB if it is a decimal comma"),
-        ("boot: 1,5 minutes, shutdown: 1,5 minutes", "boot", "write 1.5 minutes"),
-        ("mhz: '2,6GHz'", "mhz", "'2,6GHz' has a comma; write 2.6GHz"),
-        ("vcpus: '1,5'", "vcpus", "'1,5' has a comma; write 1.5"),
+        ("workload: {kind: constant, percent: 12,5}", "workload.percent", "use 12.5"),
+        ("workload: {percent: 12, 5%, kind: constant}", "workload.percent", "use 12.5%"),
+        ("memory: 2,048MiB", "memory", "use 2048MiB, or 2.048MiB if you meant a decimal comma"),
+        ("boot: 1,5 minutes, shutdown: 1,5 minutes", "boot", "use 1.5 minutes"),
+        ("mhz: '2,6GHz'", "mhz", "'2,6GHz' contains a comma; use 2.6GHz"),
+        ("vcpus: '1,5'", "vcpus", "'1,5' contains a comma; use 1.5"),
     ],
 )
 def test_a_decimal_comma_is_reported(write: Write, vm: str, place: str, cause: str) -> None:
@@ -503,7 +503,7 @@ def test_keys_written_twice(write: Write) -> None:
     ) == (
         "hosts[0].cores: specified twice, on line 3; remove one",
         "seed: specified twice, on lines 2 and 4; remove one",
-        "hosts[0].memory: 'lots' is not a size; write for example 128GiB",
+        "hosts[0].memory: 'lots' is not a size; use a value such as 128GiB",
     )
 
 
@@ -524,10 +524,10 @@ def test_huge_values_from_aliases_are_shown_briefly(write: Write) -> None:
 @pytest.mark.parametrize(
     ("host", "mistake"),
     [
-        ("memory: lots", "memory: 'lots' is not a size; write for example 128GiB"),
+        ("memory: lots", "memory: 'lots' is not a size; use a value such as 128GiB"),
         ("memory: 0", "memory: 0 is too small; it must be above 0"),
-        ("memory: -1GiB", "memory: '-1GiB' is not a size; write for example 128GiB"),
-        ("memory: .nan", "memory: nan is not a size; write for example 128GiB"),
+        ("memory: -1GiB", "memory: '-1GiB' is not a size; use a value such as 128GiB"),
+        ("memory: .nan", "memory: nan is not a size; use a value such as 128GiB"),
         ("memory: ~", "memory: empty; add a value, or remove the key"),
         ("memroy: 1GiB", "memroy: unknown key; did you mean memory?"),
         ("zzz: 1", "zzz: unknown key; valid keys: name, cluster, count, first, rack, sockets,"),
@@ -538,20 +538,20 @@ def test_huge_values_from_aliases_are_shown_briefly(write: Write) -> None:
         ("sockets: 65", "sockets: 65 is too large; it must be at most 64"),
         ("count: 100001", "count: 100001 is too large; it must be at most 100000"),
         ("count: 0", "count: 0 is too small; it must be at least 1"),
-        ("mhz: fast", "mhz: 'fast' is not a frequency; write for example 2600MHz or 2.6GHz"),
-        ("mhz: [2600, -1]", "mhz[1]: -1 is not a frequency; write for example 2600MHz or 2.6GHz"),
+        ("mhz: fast", "mhz: 'fast' is not a frequency; use a value such as 2600MHz or 2.6GHz"),
+        ("mhz: [2600, -1]", "mhz[1]: -1 is not a frequency; use a value such as 2600MHz or 2.6GHz"),
         ("mhz: []", "mhz: [] is empty; for example, mhz: 2600"),
         ("dom0: some", "dom0: must be none, or a mapping such as {vcpus: 2, memory: 3GiB}"),
         ("dom0: {vcpu: 1}", "dom0.vcpu: unknown key; did you mean vcpus?"),
         ("nics: {name: a}", "nics: expected a list, not a single entry; start it with a dash"),
         (
             "nics: [{name: a, link: 10GB}]",
-            "nics[0].link: '10GB' is not a link rate; write for example 10Gbit/s",
+            "nics[0].link: '10GB' is not a link rate; use a value such as 10Gbit/s",
         ),
         ("nics: [{link: 1Gbit/s}]", "nics[0].name: missing; for example, name: eth0"),
         ("rack: 5", "rack: 5 is not text; put it in quotes"),
-        ("rack: a/b", "rack: 'a/b' is not a valid name; write for example a-b (up to 63"),
-        ("name: ..", "name: '..' is not a valid name; write for example name-1 (up to 63"),
+        ("rack: a/b", "rack: 'a/b' is not a valid name; try a-b (up to 63"),
+        ("name: ..", "name: '..' is not a valid name; try name-1 (up to 63"),
         (f"name: {'x' * 64}", "name: a 64-character name is too long; use at most 63"),
         ("name: 'h-{:5d}'", "name: 'h-    1' is not a valid name"),
         (
@@ -614,7 +614,7 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
         ),
         (
             "workload: {kind: sine, mean: 1, amplitude: 1, period: 1h, phase: sprad}",
-            "workload.phase: 'sprad' is not a duration; write for example 300s or 5m",
+            "workload.phase: 'sprad' is not a duration; use a value such as 300s or 5m",
         ),
         ("workload: {kind: step, levels: []}", "workload.levels: [] is empty; for example,"),
         (
@@ -623,11 +623,12 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
         ),
         (
             "workload: {kind: step, levels: [{at: 5m, percent: 1}, {at: 5m, percent: 2}]}",
-            "workload.levels[1].at: 5m does not come after 5m; write the levels in the order",
+            "workload.levels[1].at: 5m is not later than 5m; list the levels in chronological "
+            "order",
         ),
         (
             "workload: {kind: bursts, base: 9, peak: 5, mean_gap: 1m, mean_burst: 1m}",
-            "workload.peak: 5 is below the base of 9; exchange the two",
+            "workload.peak: 5 is below the base of 9; swap the two",
         ),
         ("workload: {kind: trace, file: ''}", "workload.file: '' is empty; for example,"),
         ("cpu: {shares: 0}", "cpu.shares: 0 is too small; it must be at least 1"),
@@ -639,8 +640,8 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
         ),
         ("datastore: ds-1", "datastore: unknown key; it belongs in vms[].volumes[].datastore"),
         ("nics: [{ip: 10.0.0.1}]", "nics[0].ip: unknown key; did you mean address?"),
-        ("auto_scale: yes", "auto_scale: 'true' is not a valid range; write for example 2..8"),
-        ("boot: soon", "boot: 'soon' is not a duration; write for example 300s or 5m"),
+        ("auto_scale: yes", "auto_scale: 'true' is not a valid range; use the form 2..8"),
+        ("boot: soon", "boot: 'soon' is not a duration; use a value such as 300s or 5m"),
         ("start: 1", "start: 1 is not true or false"),
         (
             "virtualization: pv",
@@ -687,7 +688,7 @@ def test_invalid_values_of_vms(write: Write, vm: str, mistake: str) -> None:
         ("clusters: [{name: a, ha: maybe}]", "clusters[0].ha: 'maybe' is not true or false"),
         (
             "flavours: {'a b': {vcpus: 1, mhz: 1, memory: 1}}",
-            "flavours.a b: 'a b' is not a valid name; write for example a-b",
+            "flavours.a b: 'a b' is not a valid name; try a-b",
         ),
         (
             "flavours: {a: {vcpus: 1, mhz: 1, memry: 1}}",
@@ -851,28 +852,28 @@ def test_duplicate_names(write: Write) -> None:
     [
         (
             "vcpus: 9, mhz: 1000, memory: 1GiB",
-            "vms[0].vcpus: 9 vCPUs is more than any host of the cluster default has for VMs "
+            "vms[0].vcpus: 9 vCPUs is more than any host in cluster default has for VMs "
             "(at most 8 CPUs); reduce it, or use a larger host",
         ),
         (
             "vcpus: 1, mhz: 1000, memory: 62GiB",  # 64 less Dom0's 3
-            "vms[0].memory: 62 GiB of memory is more than any host of the cluster default has for "
+            "vms[0].memory: 62 GiB of memory is more than any host in cluster default has for "
             "VMs (at most 61 GiB); reduce it, or use a larger host",
         ),
         (
             "vcpus: 8, mhz: 2600, memory: 1GiB, cpu: {reservation: 16GHz}",  # 6 cores of 2.6 GHz
-            "vms[0].cpu.reservation: a reservation of 16 GHz is more than any host of the cluster "
+            "vms[0].cpu.reservation: a reservation of 16 GHz is more than any host in cluster "
             "default has for VMs (at most 15.6 GHz); reduce it, or use a larger host",
         ),
         (
             "vcpus: 1, mhz: 1000, memory: 1GiB, cpu: {reservation: 2GHz}",
             "vms[0].cpu.reservation: 2 GHz is more than the VM can use (1 vCPUs of 1 GHz); "
-            "write at most 1 GHz",
+            "must be at most 1 GHz",
         ),
         (
             "vcpus: 2, mhz: 1000, memory: 1GiB, cpu: {reservation: 2GHz, limit: 1GHz}",
             "vms[0].cpu.reservation: 2 GHz is more than the limit of 1 GHz; "
-            "write at most the limit, or raise it",
+            "lower the reservation, or raise the limit",
         ),
     ],
 )
@@ -897,11 +898,11 @@ def test_a_vm_must_fit_one_host_in_every_way(write: Write) -> None:
     """
     assert write.load(hosts + "      - {cluster: b, name: v, flavour: big}\n").vms
     assert write.mistakes(hosts + "      - {cluster: a, name: v, flavour: big}\n") == (
-        "vms[0].flavour: no single host of the cluster a has all of: "
-        "16 vCPUs, 32 GiB of memory, a reservation of 0 MHz; give one of its hosts more",
+        "vms[0].flavour: no single host in cluster a has all of: "
+        "16 vCPUs, 32 GiB of memory, a reservation of 0 MHz; make one of its hosts larger",
     )
     assert write.mistakes(hosts + "      - {cluster: c, name: v, flavour: big}\n") == (
-        "vms[0].cluster: the cluster c has no hosts; add some, or choose another cluster",
+        "vms[0].cluster: cluster c has no hosts; add some, or choose another cluster",
     )
 
 

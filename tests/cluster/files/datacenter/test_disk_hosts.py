@@ -51,9 +51,9 @@ def test_small_vms_leave_room_for_a_large_one_that_follows(tmp_path: Path) -> No
 @pytest.mark.parametrize(
     ("group", "others", "words"),
     [
-        ({"volumes": [ON_H1], "pinned_to": "h2"}, {}, "cannot be pinned to h2"),
+        ({"volumes": [ON_H1], "pinned_to": "h2"}, {}, "can't be pinned to h2"),
         ({"volumes": [ON_H1], "initial_host": ["h2"]}, {}, "can't start on h2"),
-        ({"volumes": [ON_H1, DISK | {"datastore": "ssd.h2"}]}, {}, "does not reach ssd.h2"),
+        ({"volumes": [ON_H1, DISK | {"datastore": "ssd.h2"}]}, {}, "can't access ssd.h2"),
         ({"volumes": [ON_H1]}, ruled("keep-apart"), "rules"),
         ({"fault_tolerance": True}, {}, "can't have a standby"),
         ({"pinned_to": "h1"}, WITHOUT_H1, "h1 doesn't have the local datastore ssd"),

@@ -46,11 +46,11 @@ def test_impossible_standbys_are_mistakes(tmp_path: Path) -> None:
     ):
         loaded(tmp_path, "true", hosts=1)
     with pytest.raises(
-        InvalidInput, match=r"timeout: 0.5 s is not possible with an interval of 0.4"
+        InvalidInput, match=r"timeout: 0.5 s is out of range for an interval of 0.4"
     ):
         loaded(tmp_path, "{interval: 400ms}")
     with pytest.raises(
-        InvalidInput, match=r"VM db-1: .*interval: 0.05 s is not possible at speed 4"
+        InvalidInput, match=r"VM db-1: .*interval: 0.05 s is out of range at speed 4"
     ):
         check_pair_speed(loaded(tmp_path, "true", top="speed: 4"))
 

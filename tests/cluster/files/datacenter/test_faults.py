@@ -146,7 +146,7 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "host_crash: {after: often, lasts: 1s}",
-            "faults.host_crash.after: 'often' is not a duration; write for example 300s or 5m",
+            "faults.host_crash.after: 'often' is not a duration; use a value such as 300s or 5m",
         ),
         (
             "host_crash: {after: 0s, lasts: 1s}",
@@ -209,7 +209,7 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "partition: {after: 1m, lasts: 1s, one_way_share: 50}",
-            "faults.partition.one_way_share: 50 is not a share; write 0% to 100%",
+            "faults.partition.one_way_share: 50 is not a valid fraction; use 0% to 100%",
         ),
         (
             "lossy_link: {after: 1m, lasts: 1s}",

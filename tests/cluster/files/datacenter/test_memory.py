@@ -71,10 +71,11 @@ def test_vms_cannot_reserve_more_than_there_is(tmp_path: Path) -> None:
             "memory_overcommit.ratio: 0.5 is too small; it must be at",
         ),
         ({"overcommit": "{ratio: lots}"}, "memory_overcommit.ratio: 'lots' is not a number"),
-        ({"memory": "9GiB"}, "vms[0].memory: 9 GiB of memory is more than any host of the cluster"),
+        ({"memory": "9GiB"}, "vms[0].memory: 9 GiB of memory is more than any host in cluster"),
         (
             {"more": "memory_reservation: 3GiB"},
-            "vms[0].memory_reservation: 3 GiB is more than the memory of 2 GiB; write at most 100%",
+            "vms[0].memory_reservation: 3 GiB is more than the VM's 2 GiB of memory; must be at "
+            "most 100%",
         ),
         (
             {"more": "memory_reservation: lots"},
@@ -82,8 +83,8 @@ def test_vms_cannot_reserve_more_than_there_is(tmp_path: Path) -> None:
         ),
         (
             {"more": "gpu: t4"},
-            "vms[0].gpu: the GPU 't4' may access all memory of the VM at any time, and the "
-            "cluster c overcommits memory; write memory_reservation: 100%",
+            "vms[0].gpu: GPU 't4' can access all of the VM's memory at any time, but cluster c "
+            "overcommits memory; set memory_reservation: 100%",
         ),
     ],
 )

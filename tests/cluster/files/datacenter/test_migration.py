@@ -148,8 +148,8 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *(PROFILE % ", writes: [{set: 1GiB, rate: 1MiB/s}]", "", ", memory_profile: mine"),
-            "vms[0].memory_profile: mine writes to 1 GiB, and of 1 GiB only 921.6 MiB are not "
-            "zero; give the VM more memory, or another profile",
+            "vms[0].memory_profile: mine writes to 1 GiB, but only 921.6 MiB of the 1 GiB is "
+            "non-zero; give the VM more memory, or another profile",
         ),
         (
             *(PROFILE % ", writes: [{set: 95%, rate: 1MiB/s}]", "", ""),
@@ -168,11 +168,12 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         (
             *(PROFILE % ", writes: [{set: 10%, rate: 30Mbit/s}]", "", ""),
             "memory_profiles.mine.writes[0].rate: '30Mbit/s' is not a number of bytes per second: "
-            "Mbit/s is in bits; write 3.75MB/s",
+            "Mbit/s is in bits; use 3.75MB/s",
         ),
         (
             *("memory_profiles: {mine: {zero: 10}}", "", ""),
-            "memory_profiles.mine.zero: 10 is not a share; write 0% to 100%, or a number from 0",
+            "memory_profiles.mine.zero: 10 is not a valid fraction; use 0% to 100%, or a number "
+            "from 0",
         ),
         (
             *("memory_profiles: {mine: {zeros: 10%}}", "", ""),
@@ -180,7 +181,7 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("data_plane: {sample: 150%}", "", ""),
-            "data_plane.sample: '150%' is not a share; write 0% to 100%",
+            "data_plane.sample: '150%' is not a valid fraction; use 0% to 100%",
         ),
         (
             *("clusters: [{name: c, migration: {downtime: 0}}]", "", ""),
@@ -193,7 +194,8 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("clusters: [{name: c, migration: {rate: {floor: 2G, step: 1, ceiling: 1}}}]", "", ""),
-            "clusters[0].migration.rate.floor: '2G' is not a link rate; write for example 10Gbit/s",
+            "clusters[0].migration.rate.floor: '2G' is not a link rate; use a value such as "
+            "10Gbit/s",
         ),
         (
             *("clusters: [{name: c, migration: {rate: {floor: 2, step: 1, ceiling: 1}}}]", "", ""),
@@ -209,7 +211,7 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("", ", migration_network: fast", ""),
-            "hosts[0].migration_network: 'fast' is not a link rate; write for example 10Gbit/s, "
+            "hosts[0].migration_network: 'fast' is not a link rate; use a value such as 10Gbit/s, "
             "or unlimited",
         ),
         (

@@ -82,18 +82,18 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "port_groups: [{name: web, vlan: '1,2'}]",
             "",
-            "networks.port_groups[0].vlan: '1,2' are several VLANs; write one, or a trunk with "
-            "all of them",
+            "networks.port_groups[0].vlan: '1,2' is more than one VLAN; specify just one, or use a "
+            "trunk",
         ),
         (
             "port_groups: [{name: web, trunk: '1-5,3'}]",
             "",
-            "networks.port_groups[0].trunk: 1-5 and 3 overlap; write 1-5 in their place",
+            "networks.port_groups[0].trunk: 1-5 and 3 overlap; use 1-5 instead",
         ),
         (
             "port_groups: [{name: web}]",
             "",
-            "networks.port_groups[0].vlan: missing; write for example vlan: 10, or a subnet",
+            "networks.port_groups[0].vlan: missing; specify a VLAN, such as vlan: 10, or a subnet",
         ),
         (
             "port_groups: [{name: web, subnet: ofice}], " + SUBNETS,
@@ -110,7 +110,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "subnets: [{name: a, vlan: 1, network: 10.0.2.1/24}]",
             "",
-            "networks.subnets[0].network: 10.0.2.1/24 is an address in 10.0.2.0/24; write "
+            "networks.subnets[0].network: 10.0.2.1/24 is an address within 10.0.2.0/24; use "
             "10.0.2.0/24",
         ),
         (
@@ -134,7 +134,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "port_groups: [{name: web, vlan: 1}]",
             "port_group: web, security_groups: db",
-            "vms[0].nics[0].security_groups: 'db' is not a security group; there is none",
+            "vms[0].nics[0].security_groups: 'db' is not a security group; none are defined",
         ),
         (
             "physical_switches: [{name: a, racks: a}, {name: b}]",
@@ -145,8 +145,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "switches: [{name: one, uplinks: [eth1]}]",
             "",
-            "networks.switches[0].uplinks: 'eth1' is not a network card of any host; did you mean "
-            "eth0?",
+            "networks.switches[0].uplinks: 'eth1' is not a NIC on any host; did you mean eth0?",
         ),
         (
             "",
@@ -158,25 +157,26 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
             "port_groups: [{name: web, vlan: 1, bandwidth: {sent: {burst: 5Mbit}}}]",
             "",
             "networks.port_groups[0].bandwidth.sent.burst: a burst needs an average; set "
-            "sent.average too, or leave the burst out",
+            "sent.average as well, or remove the burst",
         ),
         (
             "port_groups: [{name: web, vlan: 1, bandwidth: 20 Gbit/s}]",
             "",
-            "networks.port_groups[0].bandwidth.sent.average: 20000 Mbit/s is out of range; write "
-            "1 to 10000 Mbit/s\nnetworks.port_groups[0].bandwidth.received.average: 20000 Mbit/s "
-            "is out of range; write 1 to 10000 Mbit/s",
+            "networks.port_groups[0].bandwidth.sent.average: 20000 Mbit/s is out of range; must be "
+            "from 1 to 10000 Mbit/s\nnetworks.port_groups[0].bandwidth.received.average: 20000 "
+            "Mbit/s "
+            "is out of range; must be from 1 to 10000 Mbit/s",
         ),
         (
             "port_groups: [{name: web, vlan: 1, bandwidth: {priority: 3}}]",
             "",
-            "networks.port_groups[0].bandwidth.priority: a port without a limit cannot be served "
-            "before others; set sent.average too, or leave the priority out",
+            "networks.port_groups[0].bandwidth.priority: a port without a limit can't have "
+            "priority over others; set sent.average as well, or remove the priority",
         ),
         (
             "port_groups: [{name: web, vlan: 1, arp_suppression: 1025}]",
             "",
-            "networks.port_groups[0].arp_suppression: 1025 kbit/s is out of range; write 1 to "
+            "networks.port_groups[0].arp_suppression: 1025 kbit/s is out of range; use 1 to "
             "1024 kbit/s, or 0 for no limit",
         ),
         (
@@ -188,19 +188,18 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "port_groups: [{name: web, trunk: 1-5, ip_mac_binding: true}]",
             "",
-            "networks.port_groups[0].ip_mac_binding: ports of a trunk cannot be bound to "
-            "addresses; leave it out",
+            "networks.port_groups[0].ip_mac_binding: trunk ports can't be bound to addresses; "
+            "remove it",
         ),
         (
             "port_groups: [{name: web, trunk: 1-5}]",
             "port_group: web, ip_mac_binding: true",
-            "vms[0].nics[0].ip_mac_binding: ports of a trunk cannot be bound to addresses; leave "
-            "it out",
+            "vms[0].nics[0].ip_mac_binding: trunk ports can't be bound to addresses; remove it",
         ),
         (
             "mirrors: [{name: m, sources: v-1, to: v-1}]",
             "network: x",
-            "networks.mirrors[0].to: a mirror cannot copy a port to itself; name another "
+            "networks.mirrors[0].to: a mirror can't copy a port to itself; choose another "
             "destination",
         ),
         (
@@ -221,7 +220,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "firewalls: [{hosts: a-*, rules: [{peers: disks}]}]",
             "",
-            "networks.firewalls[0].rules[0].peers: 'disks' is not a party; there is: vrm, "
+            "networks.firewalls[0].rules[0].peers: 'disks' is not a component; available: vrm, "
             "arbiter, san-1, a-1, a-2, b-1, b-2",
         ),
     ],
@@ -239,8 +238,8 @@ def test_a_mistake_is_named_with_its_place(
     [
         ("10.0.11.1", "10.0.11.1 is not in subnet office (10.0.10.0/24)"),
         ("10.0.10.1", "10.0.10.1 is reserved in subnet office; choose another one"),
-        ("10.0.10.9", "10.0.10.9 is the address of another port; choose another one"),
-        ("10.0.10", "'10.0.10' is not an IPv4 address; write for example 10.0.0.1"),
+        ("10.0.10.9", "10.0.10.9 is already used by another port; choose another one"),
+        ("10.0.10", "'10.0.10' is not an IPv4 address; use the form 10.0.0.1"),
     ],
 )
 def test_an_address_is_free_and_in_the_subnet(tmp_path: Path, address: str, sentence: str) -> None:

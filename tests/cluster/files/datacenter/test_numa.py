@@ -56,21 +56,27 @@ def test_hosts_have_the_settings_of_their_cluster(tmp_path: Path) -> None:
     [
         ({"nodes": "3"}, "hosts[0].numa_nodes: 16 cores can't be divided evenly among 3 nodes"),
         ({"nodes": "0"}, "hosts[0].numa_nodes: 0 is too small; it must be at least 1"),
-        ({"numa": "2"}, "vms[0].numa.nodes: no host of cluster c has a node 2; they have nodes 0"),
+        ({"numa": "2"}, "vms[0].numa.nodes: no host in cluster c has node 2; they have nodes 0"),
         (
             {"numa": "{cpus: 8-16}"},
-            "vms[0].numa.cpus: no host of cluster c has a CPU 16; they have CPUs 0 to 15",
+            "vms[0].numa.cpus: no host in cluster c has CPU 16; they have CPUs 0 to 15",
         ),
-        ({"numa": "0", "nodes": "1"}, "vms[0].numa.nodes: the hosts of cluster c have one NUMA"),
-        ({"numa": "left"}, "vms[0].numa: 'left' is not a list of numbers; write for"),
-        ({"numa": "{cpus: 3-1}"}, "vms[0].numa.cpus: '3-1' is empty; write 1-3"),
+        (
+            {"numa": "0", "nodes": "1"},
+            "vms[0].numa.nodes: the hosts in cluster c have only one NUMA",
+        ),
+        ({"numa": "left"}, "vms[0].numa: 'left' is not a list of numbers; use the form"),
+        ({"numa": "{cpus: 3-1}"}, "vms[0].numa.cpus: '3-1' is an empty range; use 1-3"),
         ({"numa": "{cpus: 0-999999999}"}, "vms[0].numa.cpus: 999999999 is too large"),
-        ({"numa": "{nodes: 0, cpus: 1}"}, "vms[0].numa: a VM is bound to nodes or to CPUs"),
+        ({"numa": "{nodes: 0, cpus: 1}"}, "vms[0].numa: a VM can be bound to nodes or to CPUs"),
         (
             {"numa": "{cpus: 3}, cpu: {reservation: 3000}"},
-            "vms[0].numa.cpus: 1 CPUs cannot give the 3 GHz that it reserves; give more",
+            "vms[0].numa.cpus: 1 CPUs can't provide the 3 GHz that the VM reserves; add more CPUs",
         ),
-        ({"numa": "{virtual_nodes: 8}"}, "vms[0].numa.virtual_nodes: 8 are more than its 4 vCPUs"),
+        (
+            {"numa": "{virtual_nodes: 8}"},
+            "vms[0].numa.virtual_nodes: 8 is more than the VM's 4 vCPUs",
+        ),
     ],
 )
 def test_mistakes_name_their_place_and_remedy(

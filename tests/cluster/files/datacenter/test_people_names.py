@@ -50,8 +50,9 @@ def test_names_without_their_domain_give_the_same_datacenter(tmp_path):
 def test_a_name_that_fits_two_hosts_is_the_only_mistake(tmp_path):
     hosts = [*PEOPLE["hosts"], HOST | {"name": "esx-02.example.com"}]
     assert mistakes(tmp_path, hosts=hosts) == (
-        "vms[0].initial_host: esx-02 fits several hosts: esx-02.example.org, esx-02.example.com; "
-        "write the full name",
+        "vms[0].initial_host: esx-02 matches several hosts: esx-02.example.org, "
+        "esx-02.example.com; "
+        "use the full name",
     )
 
 
@@ -107,12 +108,12 @@ def test_the_limit_of_a_name_counts_bytes(tmp_path):
 def test_other_names_stay_ascii(tmp_path, changes, place):
     (mistake,) = mistakes(tmp_path, **changes)
     assert mistake.startswith(f"{place}: ")
-    assert "only services and VMs without programs can have other letters" in mistake
+    assert "only services and VMs without programs can use non-ASCII letters" in mistake
 
 
 def test_a_vm_with_a_program_needs_a_host_name(tmp_path):
     vms = [*PEOPLE["vms"], VM | {"name": "Köln", "program": {"run": ["sleep", "9"]}}]
     assert mistakes(tmp_path, vms=vms) == (
-        "vms[3].name: 'Köln' cannot be the name of a VM with a real program, since that is also "
-        "its host name; use ASCII letters, for example Koeln",
+        "vms[3].name: 'Köln' is not a valid name for a VM with a real program, because it is also "
+        "used as the hostname; use ASCII letters, for example Koeln",
     )

@@ -16,7 +16,7 @@ from fusion.errors import FusionError
     [
         (
             {"second_site": {"name": "lyon"}, "site_groups": [{"name": "all", "vms": "db-*"}]},
-            "site_groups[0].vms: VM db-1 has a real program, so it cannot be copied",
+            "site_groups[0].vms: VM db-1 has a real program, so it can't be copied",
         ),
         (
             {"guest_clusters": [{"name": "pair", "vms": "db-{}"}]},

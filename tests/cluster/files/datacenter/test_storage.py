@@ -159,8 +159,8 @@ def test_clients_are_one_for_each_vm(tmp_path: Path) -> None:
         (
             f"storage: {{arrays: [{ARRAY}]}}",
             ", volumes: [{size: 2TiB, thin: false}]",
-            "vms[0].volumes[0].size: 2 TiB does not fit on ds-1, which has 1 TiB; write less, or "
-            "thin: true",
+            "vms[0].volumes[0].size: 2 TiB does not fit on ds-1, which has 1 TiB; use a smaller "
+            "size, or set thin: true",
         ),
         (
             f"storage: {{arrays: [{ARRAY}]}}",
@@ -188,13 +188,13 @@ def test_clients_are_one_for_each_vm(tmp_path: Path) -> None:
             "clusters: [{name: c, admission: {policy: slots, tolerated_hosts: 3}}]",
             "",
             "clusters[0].admission: cluster c has 0 slots of 32 MHz and 2 GiB without cna-01, "
-            "cna-02 and cna-03, and 2 are needed; add hosts",
+            "cna-02 and cna-03, but needs 2; add hosts",
         ),
         (
             "clusters: [{name: c, admission: {policy: percentage, memory: 99}}]",
             "",
-            "clusters[0].admission: cluster c keeps 25 % of its CPU and 99 % of its memory free "
-            "for failures, and only",
+            "clusters[0].admission: cluster c reserves 25 % of its CPU and 99 % of its memory for "
+            "failovers, but only",
         ),
         (
             "clusters: [{name: c, admission: slots}]",

@@ -322,7 +322,7 @@ def odd_export(folder: Path, draw: random.Random) -> Path:
 
 
 # Some of these estates have too little memory, or VMs on hosts that are off.
-@pytest.mark.filterwarnings("ignore:.*did not start.*no host of cluster:RuntimeWarning")
+@pytest.mark.filterwarnings("ignore:.*did not start.*no suitable host in cluster:RuntimeWarning")
 @pytest.mark.parametrize("count", [20, pytest.param(600, marks=pytest.mark.nightly)])
 def test_odd_exports_are_valid_and_launch(tmp_path: Path, count: int) -> None:
     for number in range(count):

@@ -67,7 +67,7 @@ def test_the_difference_becomes_dom0(tmp_path, host_gib, dom0_gib):
 @pytest.mark.parametrize(("host_gib", "has_room"), [(44, True), (45, False)])
 def test_room_is_promised_only_beside_dom0(tmp_path, host_gib, has_room):
     made = Import(nodes(tmp_path, [host_gib] * 3, guests(20)))
-    assert ("has room for the failure" in made.found) == has_room
+    assert ("has the capacity to survive a host failure" in made.found) == has_room
 
 
 def test_dom0_changes_only_the_room(tmp_path):

@@ -74,7 +74,7 @@ def test_a_table_cannot_name_two_hosts_at_once(tmp_path):
         "R2",
     ]
     table.write_text("host,rack\nh2,R2\n")
-    with pytest.raises(InvalidInput, match=r"h2 fits several hosts: h2\.a\.org, h2\.b\.org"):
+    with pytest.raises(InvalidInput, match=r"h2 matches several hosts: h2\.a\.org, h2\.b\.org"):
         import_export(export, [table])
 
 

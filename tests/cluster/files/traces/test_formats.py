@@ -375,7 +375,7 @@ def write(name: str, text: str) -> Callable[[Path], Path]:
         ),
         (
             write("a.csv", "time,cpu,mhz\n0,5,2.4\n"),
-            "t, line 2, column 'mhz': 2.4 MHz is too little for a core; did you mean 2.4GHz?",
+            "t, line 2, column 'mhz': 2.4 MHz is too small for a core; did you mean 2.4GHz?",
         ),
         (
             write("a.csv", "time,cpu\n0,5\n0,6\n300,5\n300,6\n"),

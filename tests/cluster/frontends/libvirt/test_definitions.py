@@ -93,7 +93,7 @@ def test_emulated_disks_and_responses_to_crashes_are_read() -> None:
         ("<domain><name>a</name></domain>", Code.XML_ERROR, "missing element <memory>"),
         ("<domain><name>a</name><memory>many</memory></domain>", Code.XML_ERROR, "'many'"),
         ("<domain><name>a</name><memory>0</memory></domain>", Code.XML_ERROR, "'0'"),
-        ("<domain><name>a</name><memory>٣</memory></domain>", Code.XML_ERROR, "no number"),
+        ("<domain><name>a</name><memory>٣</memory></domain>", Code.XML_ERROR, "not a number"),
         ("<domain><name>a</name><memory unit='x'>1</memory></domain>", Code.XML_ERROR, "unit 'x'"),
         (
             "<domain><name>a</name><memory unit='EiB'>9</memory></domain>",

@@ -24,7 +24,7 @@ from tests.support.launches.live_launch import free_address
 def test_a_launch_needs_room_also_in_a_folder_that_does_not_exist_yet(tmp_path, monkeypatch):
     disk.check_room(tmp_path / "a" / "b", "FUSION_HOME")
     monkeypatch.setattr(disk, "free_bytes", lambda _: 35 << 20)
-    with pytest.raises(Refused, match=f"{tmp_path} is full: 35 MiB are free.* set FUSION_HOME"):
+    with pytest.raises(Refused, match=f"{tmp_path} is full: 35 MiB free.* set FUSION_HOME"):
         disk.check_room(tmp_path, "FUSION_HOME")
 
 
@@ -45,7 +45,7 @@ def test_the_vrm_refuses_changes_and_answers_questions(tmp_path, monkeypatch):
         assert (await stub.StopVm(vrm_pb2.VmOrder())).id == "1"
         monkeypatch.setattr(disk, "free_bytes", lambda _: 0)
         assert (await stub.GetStatus(vrm_pb2.GetStatusRequest())).datacenter == "lab"
-        with pytest.raises(grpc.aio.AioRpcError, match=f"the disk of {tmp_path} is full"):
+        with pytest.raises(grpc.aio.AioRpcError, match=f"the disk holding {tmp_path} is full"):
             await stub.StopVm(vrm_pb2.VmOrder())
         await network.close()
         await server.stop()

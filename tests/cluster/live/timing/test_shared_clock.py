@@ -90,7 +90,7 @@ def test_a_speed_is_set_also_in_a_pause_and_a_wrong_one_changes_nothing(run):
             async with control.paused():
                 assert (await control.set_speed(0.5)).speed == 0.5
             for wrong in (0.0, 1001.0, float("nan")):
-                with pytest.raises(InvalidInput, match=r"write 0\.01 to 1000"):
+                with pytest.raises(InvalidInput, match=r"must be from 0\.01 to 1000"):
                     await control.set_speed(wrong)
             assert (control.status().speed, control.status().paused) == (0.5, True)
 

@@ -226,7 +226,7 @@ def test_columns_of_different_lengths_are_refused() -> None:
         async with storing(StorageWorld()) as world:
             client = await known_guests(world)
             request = service_pb2.AppendTogetherRequest(vm_number=[1, 2], client=["c1"])
-            with pytest.raises(grpc.aio.AioRpcError, match="not of one length"):
+            with pytest.raises(grpc.aio.AioRpcError, match="have different lengths"):
                 await client._guest.AppendTogether(request)
             assert await client.ledger(1) == ([1], [1])
 

@@ -263,7 +263,7 @@ def test_attempts_lost_at_a_crash_are_acknowledged_again() -> None:
     ("damage", "sentence"),
     [
         (b"no database, but longer than the hundred bytes of a header" * 4, "is damaged"),
-        (99, "schema 99, and this version supports at most 7"),
+        (99, "schema 99, but this version only supports up to 7"),
     ],
 )
 def test_an_unreadable_store_is_left_unchanged(damage: bytes | int, sentence: str) -> None:

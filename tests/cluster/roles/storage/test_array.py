@@ -307,7 +307,7 @@ def test_ten_thousand_volumes_are_made_and_deleted_in_one_request(thin: bool) ->
 def test_columns_of_different_lengths_are_refused() -> None:
     async def scenario() -> None:
         async with running() as world:
-            said = "columns of the request are not of one length"
+            said = "request's columns have different lengths"
             with fails_with(INVALID, said):
                 await world.stub.CreateVolumes(pb.CreateVolumesRequest(vm_number=[1], index=[0]))
             with fails_with(INVALID, said):

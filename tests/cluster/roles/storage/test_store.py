@@ -88,7 +88,7 @@ def test_a_store_of_a_newer_version_is_refused_and_unchanged(tmp_path: Path) -> 
     file = sqlite3.connect(tmp_path / "san-1.sqlite")
     file.execute(f"PRAGMA user_version = {SCHEMA + 1}")
     file.close()
-    said = f"has schema {SCHEMA + 1}, and this version supports at most {SCHEMA};"
+    said = f"has schema {SCHEMA + 1}, but this version only supports up to {SCHEMA};"
     with pytest.raises(FusionError, match=said):
         opened(tmp_path)
     file = sqlite3.connect(tmp_path / "san-1.sqlite")

@@ -165,7 +165,7 @@ def test_addresses_that_are_none_are_refused(url: str) -> None:
 
 
 def test_a_password_is_not_accepted_in_a_url() -> None:
-    with pytest.raises(InvalidInput, match="leave user and password out") as refused:
+    with pytest.raises(InvalidInput, match="remove the user name and password") as refused:
         Webhook("http://ada:secret@localhost/")
     assert "secret" not in str(refused.value)
 

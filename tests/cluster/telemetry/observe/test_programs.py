@@ -206,7 +206,7 @@ def test_up_says_where_the_log_of_one_is_that_does_not_answer(
     said = fusion("up", "--detach", "--observe")
     try:
         assert said.code == 0
-        assert "prometheus does not answer; see " in said.err
+        assert "prometheus is not responding; see " in said.err
         assert "/run-1/logs/prometheus.log" in said.err
     finally:
         processes.stop(run_state.find("demo").launcher, 5.0)

@@ -34,7 +34,7 @@ CASES = {
     ),
     "vms: [{match: 5}]": "mine.yaml, line 2: vms[0].match: 5 is not a name or pattern",
     "vms: [{match: []}]": "mine.yaml, line 2: vms[0].match: [] is not a name or pattern",
-    "hosts: [{match: esx-1}]": "mine.yaml, line 2: hosts[0].match: esx-1 fits several hosts",
+    "hosts: [{match: esx-1}]": "mine.yaml, line 2: hosts[0].match: esx-1 matches several hosts",
     "vms:\n- match: '*'\n  boot: soon": "mine.yaml, line 4: vms[0].boot: 'soon' is not a duration",
     "vms: [{match: web-2, bot: 1m}]": "mine.yaml, line 2: vms[0].bot: unknown key; did you mean",
     "vms: [{match: web-2, count: 2}]": "mine.yaml, line 2: vms[0].count: only some members of web",

@@ -188,7 +188,7 @@ def test_a_host_that_reports_but_does_not_answer_orders_is_lost() -> None:
     async def scenario(world: World, puppet: Puppet) -> None:
         puppet.failure = grpc.StatusCode.INTERNAL
         task = await world.end(await world.stub.PauseVm(order("web")))
-        assert task.reason == "host cna-01 broke off the request"
+        assert task.reason == "host cna-01 aborted the request"
         assert (await world.hosts())["cna-01"].state == DISCONNECTED
         assert await world.state("web") == UNKNOWN
         puppet.failure = None

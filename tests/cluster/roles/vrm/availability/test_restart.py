@@ -147,7 +147,7 @@ def test_a_store_of_a_newer_version_is_refused_and_left_alone(tmp_path: Path) ->
     file = sqlite3.connect(tmp_path / "vrm.sqlite")
     file.execute(f"PRAGMA user_version = {SCHEMA + 1}")
     file.close()
-    with pytest.raises(FusionError, match=f"schema {SCHEMA + 1}, and this version supports"):
+    with pytest.raises(FusionError, match=f"schema {SCHEMA + 1}, but this version only supports"):
         VrmStore.open(stores, refuse)
 
 

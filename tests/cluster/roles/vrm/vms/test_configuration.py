@@ -83,7 +83,7 @@ def configured(
 
 
 GONE = NotFound("VM i-00000001 is not on host cna-01; start it there first")
-SILENT = AgentUnavailable("host cna-01 does not answer requests")
+SILENT = AgentUnavailable("host cna-01 is not responding to requests")
 
 
 def stops(inventory: Inventory, web: Vm) -> None:
@@ -183,7 +183,7 @@ def test_what_cannot_change_is_refused_by_name() -> None:
     invalid, failed = grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.FAILED_PRECONDITION
     wrong = [
         (reconfigure("web", []), invalid, "mask: empty"),
-        (reconfigure("web", ["cores"]), invalid, "mask: 'cores' is no field"),
+        (reconfigure("web", ["cores"]), invalid, "mask: 'cores' is not a VM field"),
         (reconfigure("web", ["name"], name="db"), invalid, "name: can't be changed"),
         (reconfigure("spare", ["vcpus", "cluster"], vcpus=1), invalid, "cluster: can't"),
         (reconfigure("web", ["boot_s"], boot_s=4), failed, "boot_s: can only be changed while"),
