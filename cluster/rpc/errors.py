@@ -88,14 +88,16 @@ def status_of(error: FusionError) -> grpc.StatusCode:
 
 
 def details_of(error: FusionError) -> str:
-    """Return the text of ``error``, cut off where gRPC would refuse to send it.
+    """Return the text of ``error``, without its middle if gRPC would refuse to send all of it.
 
-    Texts repeat what users wrote, and travel with up to three letters for each byte.
+    Texts repeat what users wrote, and travel with up to three letters for each byte. What is wrong
+    with a long name may come after it.
     """
     text = plain_text(error)
     if len(text) <= _LONGEST_BYTES // 12 or 3 * len(text.encode()) <= _LONGEST_BYTES:
         return text
-    return text.encode()[: _LONGEST_BYTES // 3].decode(errors="ignore") + " …"
+    encoded, half = text.encode(), _LONGEST_BYTES // 6
+    return " … ".join(part.decode(errors="ignore") for part in (encoded[:half], encoded[-half:]))
 
 
 def management_refusal(failure: grpc.aio.AioRpcError) -> str:
