@@ -298,7 +298,7 @@ MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "--numa, --pin-cpus: use only one": lambda dc, vm: vm.set(numa=0, pin_cpus=[1]),
     "--pin-cpus: -1 is not": lambda dc, vm: vm.set(pin_cpus=[-1]),
     "--auto-scale: 4..2 is not a valid range": lambda dc, vm: vm.set(auto_scale=(4, 2)),
-    "--hibernate-at: '20' is not a time": lambda dc, vm: vm.set(hibernate_at=20),
+    "--hibernate-at: '20' is not a valid time": lambda dc, vm: vm.set(hibernate_at=20),
     "--disk: \\[1\\] is not a disk load": lambda dc, vm: vm.set(disk=[1]),
     "--guest: 'False' is not one of": lambda dc, vm: vm.set(guest=False),
     "either --nic or --gpu": lambda dc, vm: vm.attach(nic="default", gpu="a40"),

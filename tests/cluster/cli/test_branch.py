@@ -74,7 +74,7 @@ def check_codes() -> None:
     running.Watch = partial(Watch, invariants=(NothingStops,))  # type: ignore[misc,assignment]
     violated = command("replay", RECORD, "--until", "8s", "--then", "stop web-01 force")
     assert violated.code == 1
-    assert "invariant 'no VM stops' is violated, a VM is stopped" in violated.out
+    assert "invariant 'no VM stops' was violated: a VM is stopped" in violated.out
     unaffected = command("replay", RECORD, "--until", "8s", "--then", "pause web-01")
     assert unaffected.code == 0
 

@@ -47,7 +47,7 @@ def test_the_second_is_refused_while_the_first_launches(fusion):
         before = sorted(home().rglob("*"))
         for options in ((), ("--datacenter", "shared")):
             said = fusion("chaos", "run", "second.yaml", "--world", "live", *options)
-            assert (said.code, "the experiment first" in said.err) == (2, True)
+            assert (said.code, "experiment first (" in said.err) == (2, True)
         assert sorted(home().rglob("*")) == before
     assert claim_of("shared") is None
 

@@ -123,6 +123,6 @@ def test_the_refused_plan_of_a_large_estate_fits_on_a_screen(tmp_path, monkeypat
     patched = (*large_export.HEALTHY, *large_export.WITHOUT_HA)
     for shape in large_export.SHAPES:
         assert f"{shape.name}: {'can be' if shape.name in patched else 'blocked'}" in answer.out
-    assert answer.out.count(" lacks ") == 2 * len(large_export.OVERFILLED)
+    assert answer.out.count(" needs another ") == 2 * len(large_export.OVERFILLED)
     assert answer.out.count("no other host") == len(large_export.WITH_ONE_HOST)
     assert answer.out.count("memory_overcommit") == 1

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import json
 from pathlib import Path
 
@@ -74,7 +75,8 @@ def test_the_option_wins_over_both_files_and_is_in_every_report(capsys):
     assert default_timers("fusioncompute") in " ".join(capsys.readouterr().out.split())
     outputs = ["--verbose", "--report", "r", "--junit", "j.xml"]
     run(["chaos", "run", "try.yaml", "--platform", "vsphere", *outputs])
-    files = [Path(name).read_text() for name in ("r/report.html", "r/report.json", "j.xml")]
+    files = [Path(name).read_text() for name in ("r/report.json", "j.xml")]
+    files.append(html.unescape(Path("r/report.html").read_text()))
     for text in (" ".join(capsys.readouterr().out.split()), *files):
         assert default_timers("vsphere") in text
         assert "--platform vsphere" in text

@@ -102,7 +102,7 @@ def test_a_cluster_without_running_vms_has_no_negative_load(fusion, tmp_path):
 
 def test_each_cluster_is_named_with_its_own_worst_loss(fusion, tmp_path):
     said = fusion("study", estate(tmp_path), "--lose", "host:any+host:any").out
-    assert "\ncalm without host calm1 + host calm2: no host is left" in said
+    assert "\ncalm without host calm1 + host calm2: no hosts are left" in said
 
 
 def test_the_overview_marks_a_cluster_without_ha(fusion, tmp_path):

@@ -103,7 +103,7 @@ def test_fewer_hosts_do_not_need_less_storage(estate: str, fusion: Fusion) -> No
     told = fusion(
         *("study", estate, "--limit=storage=40%", "--question=fewest-hosts", "--tolerated-hosts=0")
     ).out
-    assert "regardless of the number of hosts, thick volumes lack 100 GiB on gold" in told
+    assert "regardless of the number of hosts, thick volumes need another 100 GiB on gold" in told
 
 
 def test_the_page_has_the_limits(estate: str, fusion: Fusion, tmp_path: Path) -> None:

@@ -34,7 +34,7 @@ def test_the_fullest_cluster_comes_first_with_the_reason(estate: str, fusion: Fu
     assert [line.split()[0] for line in lines[1:3]] == ["tight", "roomy"]
     assert "too full" in lines[1]
     assert (
-        "tight fills up first: its VMs need 75 % of the memory; its fullest host is b-1, with 75 %"
+        "tight fills up first: its VMs need 75 % of the memory; its fullest host is b-1, at 75 %"
         in " ".join(text.split())  # the terminal may be narrow
     )
     assert any(line.startswith("two: 4 hosts, 4 VMs") for line in lines)

@@ -153,7 +153,7 @@ def test_workers_of_other_kinds_are_no_copies(server: ForkServer) -> None:
 def test_after_the_death_of_a_copy_all_workers_are_usual_ones(server: ForkServer) -> None:
     usual = worker_of(server, "dies")
     assert (usual["is_copy"], usual["input"]) == (False, "for the worker")
-    assert "has ended" in usual["errors"]
+    assert "has exited" in usual["errors"]
     later = worker_of(server, "works")
     assert (later["is_copy"], later["errors"]) == (False, "")
 

@@ -38,7 +38,7 @@ def test_long_lines_are_split_and_any_bytes_are_text(tmp_path):
 def test_a_flood_is_cut_with_a_note(tmp_path, monkeypatch):
     monkeypatch.setattr(output, "time", SimpleNamespace(monotonic=float))
     *texts, note = logged(tmp_path / "log", b"y\n" * 20_000, output.MOST_LINES_S + 1)
-    assert (len(texts), "left out" in note) == (output.MOST_LINES_S, True)
+    assert (len(texts), "were dropped" in note) == (output.MOST_LINES_S, True)
 
 
 def test_a_line_without_an_end_is_logged_too(tmp_path, monkeypatch):

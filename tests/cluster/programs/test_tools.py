@@ -20,5 +20,5 @@ def test_a_tool_reads_the_text_and_returns_its_output():
 
 
 def test_the_failure_of_a_tool_has_its_output():
-    with pytest.raises(FusionError, match="sh has failed: no such link"):
+    with pytest.raises(FusionError, match="sh failed: no such link"):
         asyncio.run(run_tool(["sh", "-c", "echo no such link >&2; exit 1"]))

@@ -109,7 +109,7 @@ def test_unknown_policies_are_mistakes_of_the_file(tmp_path: Path, drs: str, mis
 def test_a_policy_needs_the_method_for_its_setting(tmp_path: Path) -> None:
     (tmp_path / "mine.py").write_text("class Mine:\n    def limits(self, hosts): ...\n")
     datacenter = load(written(tmp_path, "selection: 'mine.py:Mine'"))
-    with pytest.raises(InvalidInput, match=r"Mine has no method ranks\(vms, hosts\)"):
+    with pytest.raises(InvalidInput, match=r"Mine has no ranks\(vms, hosts\) method"):
         policy.made_for_planner(datacenter, policy.all_sources(datacenter))
 
 

@@ -49,7 +49,7 @@ def test_thick_volumes_are_part_of_the_data_in_use(thick, allocated):
         (3, {"used": 0}, {"used": 500}, "did you mean 500GiB"),
         (3, {"monitors": ["h1", "h*"]}, {"monitors": ["h1", "h1", "h2"]}, "more than once"),
         (3, {"monitors": "h*"}, {"monitors": 3}, "list the hosts by name"),
-        (3, {"rebuild_rate": "1MiB/s"}, {"rebuild_rate": 100}, "too little for a rebuild"),
+        (3, {"rebuild_rate": "1MiB/s"}, {"rebuild_rate": 100}, "too small for a rebuild"),
         (3, {"name": "h4"}, {"name": "h3"}, "already used by"),
         (3, {"name": "vrms"}, {"name": "vrm"}, "reserved"),
     ],

@@ -115,7 +115,7 @@ def test_unlisted_guests_count_against_the_promise(tmp_path, percent, is_contrad
     host = {"Memory usage %": percent, "# VMs": 9}
     made = Import(vsphere_export(tmp_path, [{"Memory": 1024}], {}, vHost=hosts(host, host)))
     assert ("may not tolerate a host failure" in made.found) == is_contradicted
-    assert ("has room" in made.found and "not counted" in made.found) != is_contradicted
+    assert ("has the capacity" in made.found and "isn't counted" in made.found) != is_contradicted
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 5, 8])

@@ -70,5 +70,5 @@ def test_lengths_are_checked_before_anything_is_read(fields: str, most: int) -> 
     codec: Codec = LAYOUTS.record(fields)
     with pytest.raises(XdrError, match="more than"):
         codec.value((most + 1).to_bytes(4) + bytes(40))
-    with pytest.raises(XdrError, match="more than"):
+    with pytest.raises(XdrError, match="exceeds the limit"):
         codec.packed(("a" * (most + 1) if "string" in fields else range(most + 1),))

@@ -193,7 +193,7 @@ def test_long_identities_are_unknown_objects(letter: str):
     async def trial(client: RestClient) -> None:
         for kind in ("vms", "hosts", "datastores", "tasks"):
             error = await client.get(f"/{kind}/{letter * 16_000}", status=404)
-            assert "there is no" in error["errorDes"] or "no " in error["errorDes"]
+            assert "not found" in error["errorDes"]
 
     with_rest(FACTS, trial)
 

@@ -29,7 +29,7 @@ def test_says_what_the_emulator_lacks():
         assert error["errorDes"] == "the emulator does not support VM consoles"
         assert len(error["errorCode"]) == 8
         assert (await client.get("/clusters/production/resourcegroups?type=0"))["groups"] == []
-        assert "no GET" in (await client.get("/unicorns", status=404))["errorDes"]
+        assert "doesn't support GET" in (await client.get("/unicorns", status=404))["errorDes"]
         await client.call("PATCH", "/hosts", status=405)
 
     with_rest(FACTS, trial)
