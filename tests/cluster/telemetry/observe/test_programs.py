@@ -220,7 +220,7 @@ def test_up_says_where_they_are(
     try:
         assert "  Prometheus   http://127.0.0.1:17090\n" in said.out
         assert "prometheus --config.file" not in said.out
-        assert "no prometheus" not in said.err
+        assert "prometheus is not installed" not in said.err
     finally:
         processes.stop(run_state.find("demo").launcher, 5.0)
 
