@@ -22,9 +22,11 @@ _CRASH_S = 90
 #: Words of the notes on a state that a forecast does not repeat.
 _LEFT_OUT = (
     *("migrating, and treated", "hibernated, and treated", "being created", "rolling maintenance"),
-    *("at the other site", "extrapolated", "is treated as failed", "silent for its storage"),
-    *("has no effect now", "differs for service"),
+    *("at the other site", "extrapolated", "is treated as dead"),
+    *("missing storage heartbeats", "would have no effect right now", "differs for service"),
 )
+#: Words of the errors of a forecast that could not run.
+_BROKEN = ("cannot be simulated", "the forecast failed", "the simulation failed")
 
 
 def check_forecast_now(run: LibraryRun, place: int) -> None:
@@ -42,7 +44,7 @@ def check_forecast_now(run: LibraryRun, place: int) -> None:
         raise
     except FusionError as refusal:
         is_blind = within(disturbed(truth, BLINDING), (now_s, run.dc.now + 1))
-        is_broken = "cannot be simulated" in str(refusal) or "has failed" in str(refusal)
+        is_broken = any(words in str(refusal) for words in _BROKEN)
         run.findings.expect("forecast.present", is_blind or not is_broken, str(refusal))
         run.findings.refused["forecast.present"] = str(refusal)
 
