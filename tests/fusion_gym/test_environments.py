@@ -194,8 +194,8 @@ def test_a_closed_environment_keeps_no_study():
     [
         ({"file": "nightss"}, "nightss"),
         ({"until_s": 0}, "until_s: 0 is not valid; must be a number of seconds above 0"),
-        ({"interval_s": "5m"}, "interval_s: '5m' is not possible"),
-        ({"policy": "vmr"}, "there is no policy 'vmr'; write vrm, static"),
+        ({"interval_s": "5m"}, "interval_s: '5m' is not valid"),
+        ({"policy": "vmr"}, "unknown policy 'vmr'; use vrm, static"),
         ({"reward": 1}, "reward: 1 is not a reward function"),
         ({"among": (0.7, 0.2)}, r"among: \(0.7, 0.2\) is not a valid range of VMs"),
     ],

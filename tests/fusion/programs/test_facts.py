@@ -57,7 +57,7 @@ def test_the_loss_of_another_host_of_the_process_has_no_effect():
     facts.add("process", fact("b", 2))
     facts.lose("process", "it has left", host="a")
     assert seen(facts) == (EXECUTING, 1, "b")
-    facts.lose("process", "its host has died")
+    facts.lose("process", "its host died")
     assert seen(facts) == (OFF, 1, "")
 
 
@@ -65,7 +65,7 @@ def test_kept_memory_ends_only_by_news_that_is_not_older():
     facts = merged(fact("a", 5, kept=True))
     facts.abandon(5, "its VM has stopped")
     assert seen(facts) == (EXECUTING, 1, "a")
-    facts.lose("a", "its host has died")
+    facts.lose("a", "its host died")
     facts.abandon(4, "its VM has stopped")
     assert seen(facts) == (PAUSED, 1, "")
     facts.abandon(5, "its VM has stopped")

@@ -96,8 +96,8 @@ def test_vms_without_room_have_a_reason():
     found = run(small, HOUR_S, InitialPlacement(small))
     assert found.without_room.tolist() == [1]
     assert found.why == (
-        "no host of cluster c fits: 1 lacks memory (at most 2 GiB free, 6 GiB needed)"
-        "; configured memory counts (memory_overcommit)",
+        "no suitable host in cluster c: 1 lacks memory (at most 2 GiB free, 6 GiB needed)"
+        "; this is based on configured memory (memory_overcommit)",
     )
 
 
@@ -107,4 +107,6 @@ def test_a_gpu_that_a_vm_has_is_taken_for_later_ones():
     small = estate([with_gpu], [replace(vm(), gpu="a40")] * 2, [[10, 10]], vm_starts_s=starts)
     found = run(small, 2 * HOUR_S, InitialPlacement(small))
     assert found.vm_host.tolist() == [0, -1]
-    assert found.why == ("no host of cluster c fits: 1 lacks a free GPU (all in use, 1 needed)",)
+    assert found.why == (
+        "no suitable host in cluster c: 1 lacks a free GPU (all in use, 1 needed)",
+    )

@@ -51,7 +51,7 @@ def test_the_last_switchover_outlasts_restarts_and_lost_machines(
         show_state(document(it.state()), json=True)
         assert json.loads(capsys.readouterr().out)["last_switchover"] == last
         show_state(document(it.state()), json=False)
-        assert "from vrm-1 to vrm-2, not planned" in capsys.readouterr().out
+        assert "from vrm-1 to vrm-2, unplanned" in capsys.readouterr().out
 
 
 def test_status_and_metrics_show_a_standby_that_is_awaited() -> None:

@@ -72,7 +72,7 @@ def test_entries_that_guests_do_not_find_are_a_violation() -> None:
         outcome = run(RunRequest(calm, 30.0))
     (finding,) = outcome.violations
     assert finding.invariant == "durable entries are never lost"
-    assert finding.text.startswith("guests do not find ")
+    assert finding.text.endswith(" durable entries are missing from the guests' ledgers")
 
 
 def test_the_documents_have_it(outcome: RunOutcome) -> None:
@@ -115,9 +115,10 @@ def test_the_summary_says_it_in_plain_words(monkeypatch: pytest.MonkeyPatch) -> 
     assert list(availability_lines(ONE)) == [
         "failovers     2 VMs recovered after a failure, median 12s, longest downtime 14s; 1 VM "
         "did not recover; failover after a single host failure takes at most 20s",
-        "clients       1,100 of 1,200 requests answered; longest time without an answer 15.5s; "
+        "clients       1,100 of 1,200 requests got a response; "
+        "longest gap between responses 15.5s; "
         "3 acknowledged entries lost, 0 of them from disk; "
-        "the data of 1 VM could not be read at the end",
+        "data on 1 VM could not be read at the end",
     ]
     nothing = replace(ONE, failover_s=(), gave_up=0, counts=RequestCounts())
     assert list(availability_lines(nothing)) == []
@@ -126,5 +127,8 @@ def test_the_summary_says_it_in_plain_words(monkeypatch: pytest.MonkeyPatch) -> 
 def test_the_summary_counts_missed_turns(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "300")
     _, clients = availability_lines(replace(ONE, counts=RequestCounts(60, 5, 55, 7)))
-    assert "60 of 120 requests answered (5 failed, 55 not sent while clients waited)" in clients
-    assert "7 more still waiting" in clients
+    assert (
+        "60 of 120 requests got a response (5 failed, 55 not sent because clients were waiting)"
+        in clients
+    )
+    assert "7 more still pending" in clients

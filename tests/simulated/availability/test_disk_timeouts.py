@@ -189,7 +189,7 @@ def test_a_failover_after_it_boots_the_guest():
 
 def test_it_is_set_saved_exported_and_removed(tmp_path):
     with Datacenter.simulate(LAB | CLIENT | SERVICE) as dc:
-        with pytest.raises(InvalidInput, match="write a time above 0"):
+        with pytest.raises(InvalidInput, match="must be a time above 0"):
             dc.vms["db"].set(disk_timeout=0)
         dc.vms["db"].set(disk_timeout="20s")
         assert dc.vms.create("new", disk_timeout="1m").show().disk_timeout_s == 60

@@ -261,14 +261,14 @@ def test_management_returns_with_the_end_of_the_last_fault():
 def test_a_site_that_is_lost_has_no_vrm_on_any_platform():
     with simulate("vsphere", second_site={"name": "far"}) as dc:
         dc.fault("site_loss", dc.name)
-        with pytest.raises(Unreachable, match="does not answer"):
+        with pytest.raises(Unreachable, match="is not responding"):
             dc.status()
 
 
 def test_the_vm_of_the_manager_stays_at_its_site():
     with (
         simulate("vsphere", second_site={"name": "far"}, vrm=ONE) as dc,
-        pytest.raises(Refused, match="the VRM runs in it"),
+        pytest.raises(Refused, match="runs the VRM, so it must stay at its site"),
     ):
         dc.sites.protect("all", vms=["vm-*"])
 

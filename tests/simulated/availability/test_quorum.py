@@ -241,7 +241,7 @@ def test_no_process_decides_the_quorum(tmp_path, hosts, written, used):
     file.write_text(json.dumps(estate("proxmox", hosts, hosts_per_process=written)))
     found = load(str(file))
     assert found.hosts_per_actor == used
-    assert any(f"is lowered to {used}," in note for note in found.notes) == (used < written)
+    assert any(f"is lowered to {used} because" in note for note in found.notes) == (used < written)
     assert load(str(file), replaced={"platform": "vsphere"}).hosts_per_actor == written
 
 

@@ -36,7 +36,7 @@ PAIR = HOSTS | {
 
 
 def silent(service):
-    return pytest.warns(RuntimeWarning, match=f"without an answer: {service}")
+    return pytest.warns(RuntimeWarning, match=f"not responding: {service}")
 
 
 def states_during(dc, duration_s):

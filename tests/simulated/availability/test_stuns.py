@@ -112,7 +112,7 @@ def test_an_image_does_not_keep_it(tmp_path):
         with dc.fault("guest_hang", "db", duration="1h"):
             dc.vms["db"].hibernate()
         state = dc.save_state(tmp_path / "state")
-    with pytest.warns(RuntimeWarning, match="without an answer"):  # its VM is hibernated
+    with pytest.warns(RuntimeWarning, match="services not responding"):  # its VM is hibernated
         resumed = Datacenter.simulate(state)
     with resumed as dc:
         dc.vms["db"].wake()

@@ -125,8 +125,8 @@ def test_settings_change_at_runtime_and_survive_a_restart() -> None:
     ("fields", "values", "named"),
     [
         (["balancing.levels"], {"levels": [2] * 24}, "invalid level 2"),
-        (["balancing.levels"], {"levels": [5]}, "24 are needed"),
-        (["balancing.criterion"], {"criterion": "luck"}, "'luck' is not possible"),
+        (["balancing.levels"], {"levels": [5]}, "expected 24, one per hour"),
+        (["balancing.criterion"], {"criterion": "luck"}, "'luck' is not valid"),
         (["balancing.interval_s"], {"interval_s": 1.0}, "too short"),
         (["balancing.overload"], {"overload": "mde"}, "overload: unknown policy 'mde'"),
         (["balancing.colour"], {}, "unknown setting"),

@@ -16,18 +16,18 @@ APP = vm("app", 10, **NEEDS_DB)
 
 #: VMs, of which those on h1 are lost, and the words of the wait after the boot of app.
 RETURNING = {
-    "one need": ([DB, APP], "app waits for db (vms.boot_needs), 30s"),
+    "one need": ([DB, APP], "app waiting for db (vms.boot_needs), 30s"),
     "chain": (
         [DB, vm("api", 20, **NEEDS_DB), vm("app", 10, boot_needs="api")],
-        "app waits for api (vms.boot_needs), 30s",
+        "app waiting for api (vms.boot_needs), 30s",
     ),
     "in time": (
         [DB, APP | {"boot_needs_timeout": "35s"}],
-        "app waits for db (vms.boot_needs), 30s",
+        "app waiting for db (vms.boot_needs), 30s",
     ),
     "first of a pattern": (
         [vm("db-1", 30), vm("db-2", 60), vm("app", 10, boot_needs="db-*")],
-        "app waits for db-* (vms.boot_needs), 20s",
+        "app waiting for db-* (vms.boot_needs), 20s",
     ),
     "faster need": ([vm("db", 5), APP], ""),
     "working need": ([vm("db", 40, "h2"), APP], ""),
@@ -35,12 +35,12 @@ RETURNING = {
 ENDLESS = {
     "too late": (
         [DB, APP | {"boot_needs_timeout": "25s"}],
-        "app waits for db (it will give up after 25s)",
+        "app waiting for db (it will give up after 25s)",
     ),
-    "need without HA": ([DB | {"ha": False}, APP], "app waits for db (vms.boot_needs)"),
+    "need without HA": ([DB | {"ha": False}, APP], "app waiting for db (vms.boot_needs)"),
     "cycle": (
         [DB | {"boot_needs": "app"}, APP],
-        "app waits for db (app and db wait for each other)",
+        "app waiting for db (app and db wait for each other)",
     ),
 }
 
@@ -70,7 +70,7 @@ def test_the_expected_return_includes_the_needs(case):
     with Datacenter.simulate(estate("vsphere", *vms), seed=1) as dc:
         shown = lose_h1(dc)
 
-        assert words in shown if words else "waits for" not in shown
+        assert words in shown if words else "waiting for" not in shown
         assert_predicts_return(dc)
 
 
@@ -81,7 +81,7 @@ def test_no_return_is_promised_if_the_needs_will_not_be_met(case):
         shown = lose_h1(dc)
 
         assert "now: fencing of h1" in shown
-        assert f"{words}\nno timer ends this" in shown
+        assert f"{words}\nwon't recover automatically" in shown
         for _ in range(20):
             assert dc.services["shop"].account().returns_s is None
             dc.run(5)

@@ -17,7 +17,7 @@ def many(count, **keys):
 
 
 NODE_DIES = {"kind": "array_node_crash", "at": 10, "targets": "nas-a"}
-INSTANT, TAKEOVER, STORM = "boots in 0s", "real controllers", "read nothing"
+INSTANT, TAKEOVER, STORM = "boots in 0s", "real controllers", "without reading from"
 PATIENT = "may give up"
 
 #: The datacenter, its fault, the limit of downtime, a remark, and whether it is made.

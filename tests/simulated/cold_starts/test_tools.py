@@ -44,7 +44,7 @@ def test_a_survey_knows_what_needs_an_operator(tmp_path, name):
     rest_at_night(
         [
             ("cycle", "dns and nfs wait for each other"),
-            ("autostart too early", "given up without storage nas"),
+            ("autostart too early", "timed out waiting for storage nas"),
             ("slow array", None),
         ]
     ),

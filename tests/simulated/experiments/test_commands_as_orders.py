@@ -83,14 +83,17 @@ def test_an_experiment_gives_commands_shows_them_and_records_them(tmp_path: Path
 @pytest.mark.parametrize(
     ("order", "sentence"),
     [
-        ({"do": "vm stpo web-1"}, "orders[0].do: 'vm stpo' is no order; did you mean vm stop?"),
+        (
+            {"do": "vm stpo web-1"},
+            "orders[0].do: 'vm stpo' is not a command; did you mean vm stop?",
+        ),
         ({"do": "vm set web-1 --memory 3s"}, "orders[0].do: --memory: '3s' is not a size"),
         ({"do": "vm stop web-9"}, "orders[0].do: no VM named 'web-9'"),
         (
             {"do": "vm stop", "targets": {"count": 9}},
             "orders[0].targets.count: 9 requested, but only 3 match",
         ),
-        ({"do": "vm stop web-1", "targets": "web-2"}, "'web-1' is one word too many"),
+        ({"do": "vm stop web-1", "targets": "web-2"}, "unexpected argument 'web-1'"),
         ({"do": "drs run", "targets": "web-2"}, "drs run has no targets to select"),
         (
             {"do": "vm migrate web-1", "to": "gold"},

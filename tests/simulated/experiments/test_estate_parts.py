@@ -127,7 +127,7 @@ def test_swapping_runs_whole_only_on_a_shared_array(tmp_path, neighbour, left_ou
     evidence = in_part(estate_experiment(tmp_path, datacenter, duration="2m"))
     assert evidence.run.overfilled
     assert evidence.part.left_out == left_out
-    assert ("array busy" in evidence.part.why_whole) == (not left_out)
+    assert ("heavy load on an array" in evidence.part.why_whole) == (not left_out)
 
 
 def test_reports_name_the_clusters_and_repeat_the_same_part(tmp_path):
@@ -151,7 +151,10 @@ def test_reports_name_the_clusters_and_repeat_the_same_part(tmp_path):
 def test_verbose_output_says_why_all_clusters_ran(tmp_path):
     file = write_estate_experiment(tmp_path, expectations=["rto_s <= 5s"])
     result = chaos("run", file, "--verbose", "--report", tmp_path / "report")
-    sentence = "All clusters were simulated because the condition on rto_s names no service or VM."
+    sentence = (
+        "All clusters were simulated because the condition on rto_s doesn't refer to a service or "
+        "VM."
+    )
     assert sentence in " ".join(result.out.split())
     assert json.loads((tmp_path / "report/report.json").read_bytes())["left_out_clusters"] == []
 

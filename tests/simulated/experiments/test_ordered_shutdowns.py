@@ -58,7 +58,7 @@ def test_a_guest_gets_its_own_time(tmp_path, command, vm, keys):
     run = run_of(tmp_path, command, vm | {"shutdown": "90s"}, keys, duration=120)
     assert [order.problem for order in run.orders if order.problem] == []
     assert 90 <= run.outcomes["orders_s"] < 110
-    assert not any("by force" in order.warning for order in run.orders)
+    assert not any("force-stopped" in order.warning for order in run.orders)
     assert not run.guest_outages
 
 
@@ -74,14 +74,14 @@ def test_a_guest_gets_its_own_time(tmp_path, command, vm, keys):
 )
 def test_force_against_a_hung_guest_is_reported(tmp_path, command, vm, keys):
     run = run_of(tmp_path, command, vm, keys, faults=[HANG])
-    assert run.orders[0].warning == "stopped by force: db (its guest did not work)"
+    assert run.orders[0].warning == "force-stopped: db (its guest wasn't working)"
     assert [event.kind for event in run.events].count("vm.stop.forced") == 1
 
 
 def test_a_guest_without_its_storage_is_called_frozen(tmp_path):
     hang = {"kind": "array_hang", "targets": {"role": "array"}, "at": 3, "lasts": 20}
     run = run_of(tmp_path, "host off h1 --shut-down", ON_H1 | {"shutdown": "30s"}, faults=[hang])
-    assert run.orders[0].warning == "stopped by force: db (it was frozen)"
+    assert run.orders[0].warning == "force-stopped: db (it was frozen)"
 
 
 def test_a_boot_that_a_limit_prolongs_is_not_ended_by_force(tmp_path):
@@ -99,7 +99,7 @@ def test_the_report_of_force_outlives_the_vrm(tmp_path):
     crash = {"kind": "vrm_crash", "at": 4.5, "lasts": 2}
     commands = "vm pause db; host off h1 --shut-down"
     run = run_of(tmp_path, commands, keys={"vms": vms}, faults=[crash])
-    assert run.orders[1].remarks == "with a warning: stopped by force: db (it was paused)"
+    assert run.orders[1].remarks == "with a warning: force-stopped: db (it was paused)"
 
 
 def test_a_restart_of_the_vrm_does_not_cut_the_shutdown_of_a_hosts_own_vm(tmp_path):

@@ -61,7 +61,7 @@ def test_an_overloaded_array_fails_a_latency_and_is_named(tmp_path):
     evidence = simulate(tmp_path, with_backup(6000), [], 45, orders=BACKUP, **keys)
     assert judgements(evidence) == ["fail", "fail"]
     assert causes(evidence) == [[("array", "san")]] * 2
-    words = "6,301 IOPS of its 4,000 IOPS (158 %); largest: backup 6,000 IOPS"
+    words = "6,301 IOPS of its 4,000 IOPS (158 %); busiest: backup 6,000 IOPS"
     assert words in answer_of(evidence).text()
     assert (
         json.loads(json.dumps(to_json(evidence)))["run"]["shortages"][0]["worst"]["name"] == "san"

@@ -51,7 +51,7 @@ def verdict_of(folder: Path, datacenter: dict[str, Any], **keys: object) -> Verd
                 [fault("partition", host, 0, peers="vrm", lasts=6), fault("closed_port", "web-1")],
                 reason,
             )
-            for host, reason in (("cna-1", "has not received"), ("cna-2", ""))
+            for host, reason in (("cna-1", "hasn't received"), ("cna-2", ""))
         ),
         (PAIRED, [fault("vrm_node_loss", "vrm-*")], "vrm-2 keeps its disk"),
         (PAIRED, [fault("vrm_node_loss", "vrm-2")], ""),
@@ -86,7 +86,7 @@ def test_a_random_fault_has_to_strike_unless_another_excludes_it(
 def test_a_fault_of_several_guests_is_refused_if_one_is_paused() -> None:
     with Datacenter.simulate(SMALL) as dc:
         dc.vms["web-2"].pause()
-        with pytest.raises(Refused, match="web-2 has no guest that works"):
+        with pytest.raises(Refused, match="web-2 has no working guest"):
             dc.fault("guest_crash", "web-*")
         dc.run(2)
 

@@ -54,7 +54,7 @@ def goes_on_unasked() -> AbstractContextManager[None]:
             await context.arrays[home].HandOver(request, timeout=1.0)
         except grpc.aio.AioRpcError:
             hibernation._go_on()
-            hibernation.progress.fail(hibernation._epochs.now, "the array is silent")
+            hibernation.progress.fail(hibernation._epochs.now, "the array is not responding")
         else:
             hibernation._drop()
 
@@ -116,7 +116,7 @@ def believes_in_failure() -> AbstractContextManager[None]:
         end = image_procedure._End
         if progress is not None and progress.outcome == image_procedure.pb.IMAGE_ORDER_OUTCOME_DONE:
             return image_procedure._Outcome(end.IN_IMAGE, order.epoch_after)
-        return image_procedure._Outcome(end.ON_HOST, order.epoch, "it did not answer")
+        return image_procedure._Outcome(end.ON_HOST, order.epoch, "it did not respond")
 
     return replaced(ImageProcedure, "_outcome", lambda true: outcome)
 
@@ -132,7 +132,7 @@ BUGS: list[tuple[Planted, str, str, int, str]] = [
     (goes_on_unasked, "hibernate", "array cut off", 14, "nothing has woken that"),
     (believes_in_failure, "hibernate", "host cut off", 15, "nothing has woken that"),
     (stores_no_orders, "hibernate", "VRM", 3, "nothing has woken that"),
-    (stores_no_ends, "hibernate", "home array", 18, "has epoch 0 here"),
+    (stores_no_ends, "hibernate", "home array", 18, "is at epoch 0 here"),
     (drops_images_at_once, "hibernate", "start", 1, "it has no complete image"),
     (resumes_half_an_image, "wake", "start", 1, "when it paused at its source"),
 ]

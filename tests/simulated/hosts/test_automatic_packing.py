@@ -70,18 +70,18 @@ def test_a_hang_takes_only_the_hosts_that_it_names(packing, others, struck):
         fault = dc.fault("host_hang", "a1")
         dc.run(8)
         assert [host.name for host in dc.hosts if host.state != "normal"] == struck
-        assert ("also strikes a2" in fault.detail) == ("a2" in struck)
+        assert ("also affects a2" in fault.detail) == ("a2" in struck)
 
 
 def test_plans_surveys_and_forecasts_name_the_other_hosts(tmp_path):
     loaded = experiment(tmp_path, HANG, 2)
     assert packed(loaded.datacenter) == unpacked(loaded.datacenter) == loaded.datacenter
-    assert "also strikes a2" in " ".join(" ".join(plan_lines(loaded)).split())
+    assert "also affects a2" in " ".join(" ".join(plan_lines(loaded)).split())
     assert {"host a1 hangs (with a2)", "host a1 dies"} <= set(
         map(str, failures_of(loaded.datacenter, ()))
     )
     with Datacenter.simulate(estate(2, 1)) as dc:
-        assert any("also strikes a2" in note for note in dc.forecast("host_hang", "a1").notes)
+        assert any("also affects a2" in note for note in dc.forecast("host_hang", "a1").notes)
 
 
 def test_a_survey_names_them_for_uplinks_that_cut_a_process_off(tmp_path):

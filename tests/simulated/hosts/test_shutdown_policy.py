@@ -5,7 +5,7 @@ import pytest
 from cluster import Datacenter
 from tests.support.availability.cold_starts import HOSTS, ONBOOT, estate, lasting_causes, vm
 
-pytestmark = pytest.mark.filterwarnings("ignore:without h1", "ignore:services without an answer")
+pytestmark = pytest.mark.filterwarnings("ignore:without h1", "ignore:services not responding")
 
 VMS = (vm("app"), vm("onboot", **ONBOOT), vm("manual", ha=False))
 

@@ -118,8 +118,8 @@ def test_a_running_vm_keeps_its_size_after_refusals_and_a_new_definition() -> No
         client.ask("DomainDefineXML", xml)
         client.boot()
         for procedure, value, flags, reason in (
-            ("DomainSetMemoryFlags", 128 << 10, LIVE, "--config alone"),
-            ("DomainSetMemoryFlags", 1 << 20, MAXIMUM, "maximum of a running VM"),
+            ("DomainSetMemoryFlags", 128 << 10, LIVE, "use only --config"),
+            ("DomainSetMemoryFlags", 1 << 20, MAXIMUM, "a running VM's maximum"),
             ("DomainSetVcpusFlags", 8, MAXIMUM | CONFIG, "omit --maximum"),
         ):
             with pytest.raises(Refused, match=reason):

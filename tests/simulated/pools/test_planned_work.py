@@ -67,7 +67,7 @@ def test_a_removal_rebuilds_first_across_a_restart_of_the_vrm():
         dc.hosts["h2"].enter_maintenance()  # h4 is a monitor now
         with pytest.raises(Refused, match="no spare host"):
             dc.hosts["h2"].remove()
-        with pytest.raises(FusionError, match="h1 is not a host of a pool"):
+        with pytest.raises(FusionError, match="h1 has no disks in a pool"):
             dc.fault("disk_loss", "h1")
 
 

@@ -104,7 +104,7 @@ def test_random_latencies_are_those_of_the_exact_run():
     outcome, differences = compare(with_fault(SHOP, FaultKind.SLOW_LINK, 40))
     assert differences == []
     assert outcome.skipped_s >= 60
-    assert "a fault slow_link lasts" in [each.why for each in outcome.quiet.not_skipped]
+    assert "fault slow_link was active" in [each.why for each in outcome.quiet.not_skipped]
 
 
 def test_vms_wait_for_a_repair():

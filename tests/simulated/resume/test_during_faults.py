@@ -81,13 +81,13 @@ def test_the_outage_of_a_stopped_vm_goes_on_after_a_resume(tmp_path: Path) -> No
         dc.run(5)
         before = figures(dc)
         dc.save_state(tmp_path / "state")
-    with pytest.warns(RuntimeWarning, match="services without an answer"):
+    with pytest.warns(RuntimeWarning, match="services not responding"):
         dc = Datacenter.simulate(tmp_path / "state")
     with dc:
         dc.run(10)
         after = figures(dc)
 
         problems = [it.text for it in dc.status().health.problems]
-        assert "web-1 is down: web-1 stopped, paused or deleted by order" in problems
+        assert "web-1 is down: web-1 stopped, paused or deleted on request" in problems
     assert after["client-web-1.failed"] >= before["client-web-1.failed"] + 9
     assert after["lost_s"] >= before["lost_s"] + 9

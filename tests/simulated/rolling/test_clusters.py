@@ -83,7 +83,7 @@ def test_an_experiment_takes_a_cluster(tmp_path):
     assert order_of("--cluster free").command.rolled_clusters == ("free",)
     for words, mistake in [
         ("free", "--cluster free"),
-        ("--cluster x", "no cluster"),
+        ("--cluster x", "cluster 'x' not found"),
         ("", "missing"),
     ]:
         with pytest.raises(DatacenterFileError, match=mistake):

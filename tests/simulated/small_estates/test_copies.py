@@ -155,7 +155,7 @@ def test_every_experiment_tells_the_age_of_the_copy(tmp_path, condition):
     datacenter = replicated("15m", clients=[], services=[])
     evidence = simulate(tmp_path, datacenter, [crash("h1", 10)], 200, expectations=[condition])
     assert evidence.verdict.judgement == "pass"
-    assert any("s old; it can be 15m old" in remark.text for remark in evidence.caveats)
+    assert any("s old; the worst case is 15m" in remark.text for remark in evidence.caveats)
 
 
 @pytest.mark.parametrize(("host", "is_empty"), [("h2", False), ("h3", True)])

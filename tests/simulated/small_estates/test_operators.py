@@ -153,7 +153,9 @@ def test_a_limit_below_the_interval_fails_with_both_losses(tmp_path):
     )
     code, output = fusion("chaos", "run", file)
     assert code == 1
-    assert "s measured, up to 15m possible, as app is copied every 15m" in " ".join(output.split())
+    assert "s measured, up to 15m possible because app is copied every 15m" in " ".join(
+        output.split()
+    )
     assert "copy app at least every 5m (storage.local.replication)" in " ".join(output.split())
 
 

@@ -123,7 +123,7 @@ def test_a_fault_tolerant_vm_answers_without_the_first_switch(tmp_path):
 
 
 BOTH = [down("sw-a", 2), down("sw-b")]
-OF_BOTH = "switch_down of sw-a, sw-b"
+OF_BOTH = "switch_down on sw-a, sw-b"
 ALL_APART = {"kind": "partition", "targets": "h*", "peers": "*", "at": 5}
 ARRAY_DIES = {"kind": "array_crash", "targets": "san-1", "at": 5}
 
@@ -132,7 +132,7 @@ CUTS = {
     "both switches": ("vsphere", BOTH, "no-network", OF_BOTH),
     "for a short time": ("vsphere", [BOTH[0], down("sw-b", lasts=10)], "no-storage", OF_BOTH),
     "dead hosts": ("vsphere", [*BOTH, crash("h*", 4)], "host-down", "no other host is responding"),
-    "partition": ("vsphere", [ALL_APART], "no-network", "partition of h1, h2, h3"),
+    "partition": ("vsphere", [ALL_APART], "no-network", "partition on h1, h2, h3"),
     "quorum": ("proxmox", BOTH, "no-quorum", OF_BOTH),
     "one switch": ("vsphere", [BOTH[0], ARRAY_DIES], "no-storage", ""),
 }

@@ -77,7 +77,7 @@ def test_the_advised_key_makes_proxmox_reset_all_hosts(file, fault, advice, leas
     with Datacenter.simulate(file) as dc:
         with start(dc, fault):
             [listed] = dc.faults
-            assert advice in listed.detail if advice else "write" not in listed.detail
+            assert advice in listed.detail if advice else "(to " not in listed.detail
         for lost_s in downtimes(dc, [fault], 80, 150):
             assert least_s <= lost_s <= most_s
 

@@ -86,7 +86,7 @@ def test_a_pass_says_that_a_pool_needs_no_controller(tmp_path, kind, target, is_
     faults = [{"kind": kind, "targets": target, "at": 1}]
     evidence = simulate(tmp_path, file, faults, 15, expectations=["service_lost_s <= 10s"])
     assert evidence.verdict.judgement == "pass"
-    assert any("does not depend on cvm" in each.text for each in evidence.caveats) == is_said
+    assert any("doesn't depend on cvm" in each.text for each in evidence.caveats) == is_said
 
 
 def test_a_cut_follows_a_switchover():

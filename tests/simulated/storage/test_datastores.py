@@ -148,7 +148,7 @@ def test_a_new_datastore_takes_vms_and_is_deleted_when_empty():
         do(there, "Delete", "new")
         restart_array(there)
         assert list(listed(there)) == ["gold", "ds-2"]
-        assert "no datastore 'new'" in refusal(lambda: create_volume(there, "new"))
+        assert "datastore: 'new' not found" in refusal(lambda: create_volume(there, "new"))
         do(there, "Create", "new", array="san-2", size_bytes=GIB)
         do(there, "Expand", "gold", devices=["lun-3"])
         assert there.finish(settled=True) == []
@@ -180,9 +180,9 @@ def test_the_last_datastore_stays():
 
 def test_a_closed_datastore_admits_nothing_until_it_is_reopened():
     with site(QUIET) as there:
-        there.world.vrm_facts.part(DatastoreLog).close("gold", "it is being emptied")
+        there.world.vrm_facts.part(DatastoreLog).close("gold", "it is being evacuated")
         restart_vrm(there)
-        assert listed(there)["gold"].closed == "it is being emptied"
+        assert listed(there)["gold"].closed == "it is being evacuated"
         assert "is not accepting new volumes" in refusal(lambda: create_volume(there, "gold"))
         order = vrm_pb2.CreateVmRequest(spec=vm_to_message(disk_vm("web", SAN)))
         assert "is not accepting new" in refusal(

@@ -139,4 +139,4 @@ def test_a_study_leaves_out_the_same_vms() -> None:
     assert {estate.vm_names[vm]: placement.why_none(state, vm) for vm in without} == foreseen
     assert list(foreseen) == ["v-3", "v-4"]
     more, why = Reserves(swapping(1)).stored(datacenter.vms[0].spec, 10)
-    assert (more, why) == (1, "datastore ds-1 has 1 GiB free, and its swap file needs 2 GiB")
+    assert (more, why) == (1, "datastore ds-1 has 1 GiB free, but the VM's swap file needs 2 GiB")

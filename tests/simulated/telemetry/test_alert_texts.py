@@ -24,9 +24,9 @@ NAMED = {
         ("host_crash", "host_hang", "power_off", "partition"), "Host cna-1 is dead or cut off"
     ),
     "reboot": "fencing of cna-1 (storage.lease)",
-    "clock_offset": "Alarm host.clock on cna-1: the clock of a host is wrong",
-    "guest_crash": "boot of web-1 (vms.boot)",
-    "guest_hang": "failed guest of web-1 (vms.on_guest_fault)",
+    "clock_offset": "Alarm host.clock on cna-1: a host's clock is wrong",
+    "guest_crash": "booting web-1 (vms.boot)",
+    "guest_hang": "guest failure on web-1 (vms.on_guest_fault)",
     "guest_network_hog": "Uplink eth0 on cna-1 is at 100% of its capacity",
     **dict.fromkeys(("vrm_crash", "vrm_hang"), "The VRM in paris is not responding to scrapes"),
     **dict.fromkeys(("gateway_crash", "gateway_hang"), "gateway is not responding to scrapes"),
@@ -46,11 +46,11 @@ NAMED = {
     **dict.fromkeys(
         ("uplink_down", "uplink_flapping", "switch_down"), "Uplink eth0 on cna-1 is down"
     ),
-    "closed_port": "network fault on the way to web-1 (its port is closed)",
-    "wrong_vlan": "network fault on the way to web-1 (its port is in the wrong VLAN)",
+    "closed_port": "network fault affecting web-1 (its port is closed)",
+    "wrong_vlan": "network fault affecting web-1 (its port is in the wrong VLAN)",
     "blocked_clients": "Security rules are blocking requests to web-1",
     "site_loss": "All VMs in paris are down",
-    "site_partition": "The site lyon does not answer",
+    "site_partition": "Site lyon is not responding",
 }
 DAILY = ("host_crash", "clock_offset", "array_hang", "flapping", "vrm_node_crash", "site_loss")
 
@@ -171,7 +171,7 @@ def test_a_symptom_keeps_its_first_cause_and_its_labels_while_its_wait_changes(t
         assert seen[0].labels["vm_name"] == "web-1"
         assert {it.annotations["cause"] for it in seen} == {"fencing of cna-1 (storage.lease)"}
     (down,) = (it for it in firing[-1] if it.name == "FusionVmDown")
-    assert "now: boot of web-1" in down.annotations["description"]
+    assert "now: booting web-1" in down.annotations["description"]
 
 
 @pytest.mark.parametrize(

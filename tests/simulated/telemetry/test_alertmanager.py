@@ -30,7 +30,7 @@ pytestmark = [needs_promtool, needs_alertmanager]
         (
             ("partition", "san-1"),
             ["No host can reach storage san-1"],
-            "web-2 is down; cause: no answer from storage san-1",
+            "web-2 is down; cause: storage san-1 not responding",
         ),
         (
             ("site_loss",),
@@ -64,4 +64,5 @@ def test_a_failure_is_one_notification_with_its_cause_first(fault, causes, sympt
     assert sorted(lines[: len(causes)]) == [f"*Cause:* {cause}" for cause in causes]
     symptoms = lines[len(causes) :]
     assert symptom in symptoms
-    assert not [line for line in symptoms if line.startswith(("*Cause", "Clients", "a notice"))]
+    assert not [line for line in symptoms if line.startswith(("*Cause", "a notice"))]
+    assert not [line for line in symptoms if "is not responding to clients" in line]

@@ -29,7 +29,7 @@ pytestmark = pytest.mark.skipif(
 #: Alerts by the sentences of health. A VM is down whether the VRM or only its clients notice it.
 ALERTS = {
     r"shop is (partly )?down": ("FusionServiceDown",),
-    r"Clients of .* get no answer": ("FusionClientsUnanswered",),
+    r".* (is|are) not responding to clients": ("FusionClientsUnanswered",),
     r".* (is|are) down: .*": ("FusionVmDown", "FusionClientsUnanswered"),
     r"Datastore .*": ("FusionVolumesUnserved",),
 }
@@ -83,9 +83,9 @@ def test_each_lasting_outage_has_its_alert(kind: FaultKind, tmp_path: Path) -> N
 @pytest.mark.parametrize(
     ("cause", "vm", "kind", "options"),
     [
-        ("no answer from storage san-1", {}, "partition", {"planes": "storage"}),
+        ("storage san-1 not responding", {}, "partition", {"planes": "storage"}),
         (None, {}, "partition", {"planes": "management"}),  # the VM works
-        ("boot of web-1", {"boot": "90s"}, "host_crash", {}),
+        ("booting web-1", {"boot": "90s"}, "host_crash", {}),
         ("no HA for web-1", {"ha": False}, "host_crash", {}),
         ("no HA for web-1", {"ha": False}, "reboot", {}),
     ],

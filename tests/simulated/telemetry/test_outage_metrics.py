@@ -63,7 +63,7 @@ def test_a_guest_that_waits_for_another_vm_is_named_with_its_need(simulated):
         dc.run(70)
         waits = values(metrics.of("launcher"), BEGAN, "wait", name="app", cluster="main")
         down = values(metrics.of("vrm"), "fusion_vrm_vm_down", "reason", vm_name="app")
-    assert list(waits) == ["app waits for db (vms.boot_needs)"]
+    assert list(waits) == ["app waiting for db (vms.boot_needs)"]
     assert down == {"needs": 1}
 
 

@@ -50,7 +50,9 @@ def test_a_fault_that_is_left_out_never_begins() -> None:
 def test_a_fault_that_has_begun_cannot_be_left_out(at_s: float) -> None:
     with SimulatedWorld(small_datacenter(), 1) as world:
         course = Course(world, (FIRST, SECOND))
-        with pytest.raises(Refused, match="host_hang of cna-01, from 5 s for 2 s: it is not among"):
+        with pytest.raises(
+            Refused, match="host_hang on cna-01, from 5 s for 2 s: not one of the pending"
+        ):
             course.at(at_s).leave_out(FIRST)
 
 
@@ -93,7 +95,7 @@ def test_an_added_fault_may_overlap_one_of_the_schedule() -> None:
 def test_an_added_fault_without_a_target_is_refused() -> None:
     with SimulatedWorld(small_datacenter(), 1) as world:
         course = Course(world, ())
-        with pytest.raises(NotFound, match="no host or array is called cna-99"):
+        with pytest.raises(NotFound, match="there is no host or array cna-99"):
             course.faults.add(Fault(FaultKind.HOST_HANG, 0.0, 2.0, ("cna-99",)))
         assert course.faults.healed_at_s == 0.0
 
@@ -106,5 +108,5 @@ def test_an_added_fault_that_fails_ends_the_run(monkeypatch: pytest.MonkeyPatch)
         course = Course(world, ())
         monkeypatch.setattr(course.faults, "carry_out", fail)
         course.faults.add(FIRST)
-        with pytest.raises(RunFailed, match="faults cannot be carried out: host_hang is broken"):
+        with pytest.raises(RunFailed, match="faults cannot be injected: host_hang is broken"):
             course.at(6.0)

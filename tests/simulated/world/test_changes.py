@@ -104,7 +104,7 @@ def test_every_message_survives_with_all_its_fields(variant: int) -> None:
     [
         ({}, "not a change with a time"),
         ({"at_s": 1.0}, "not a change of a run"),
-        ({"at_s": 1.0, "request": "/fusion.v1.Vrm/Nothing", "message": {}}, "no method"),
+        ({"at_s": 1.0, "request": "/fusion.v1.Vrm/Nothing", "message": {}}, "not a VRM method"),
         ({"at_s": 1.0, "request": STOP, "message": {"nothing": 1}}, "nothing"),
         ({"at_s": 1.0, "request": "/fusion.v1.Vrm/WatchEvents", "message": {}}, "stream"),
         ({"at_s": 1.0, "add": [{"kind": "flood"}]}, "flood"),
@@ -165,7 +165,7 @@ def test_an_added_fault_can_be_left_out_again() -> None:
 def test_a_fault_that_has_begun_cannot_be_left_out() -> None:
     outcome = run(small_request().with_changes([LeftOutFault(9.0, CRASH)]))
     assert outcome.failure is not None
-    assert "host_crash of cna-01" in outcome.failure.text
+    assert "host_crash on cna-01" in outcome.failure.text
 
 
 LAST = """

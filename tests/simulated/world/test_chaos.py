@@ -470,8 +470,8 @@ def test_a_guest_that_is_not_there_cannot_suffer(site: Site) -> None:
     )
     site.at(65.0)
     assert site.noted("without effect") == [
-        "32.0 fault without effect: load_burst of VM nobody, whose guest did not work meanwhile",
-        "62.0 fault without effect: guest_crash of VM v1, whose guest did not work meanwhile",
+        "32.0 fault without effect: load_burst on VM nobody, whose guest was down the whole time",
+        "62.0 fault without effect: guest_crash on VM v1, whose guest was down the whole time",
     ], "crashes wait for a while"
 
 
@@ -485,10 +485,10 @@ def test_each_fault_is_in_the_trace_as_it_begins_and_ends(site: Site) -> None:
     )
     site.at(35.0)
     assert [line for line in site.lines if "fault" in line] == [
-        "25.0 fault begins: partition of h0 to vrm, from 25 s for 5 s",
-        "26.0 fault begins: load_burst of v1 by 10 %, from 26 s for 2 s",
-        "28.0 fault ends: load_burst of v1 by 10 %, from 26 s for 2 s",
-        "30.0 fault ends: partition of h0 to vrm, from 25 s for 5 s",
+        "25.0 fault begins: partition on h0 to vrm, from 25 s for 5 s",
+        "26.0 fault begins: load_burst on v1 by 10 %, from 26 s for 2 s",
+        "28.0 fault ends: load_burst on v1 by 10 %, from 26 s for 2 s",
+        "30.0 fault ends: partition on h0 to vrm, from 25 s for 5 s",
         "30.0 all faults have healed",
     ]
     assert chaos.healed_at_s == 30.0
@@ -499,7 +499,7 @@ def test_names_that_the_world_has_not_are_refused(site: Site) -> None:
         fault(Kind.HOST_CRASH, "h9", 25.0, 30.0),
         fault(Kind.PARTITION, "h0", 25.0, 30.0, LinkCut(peers=("h9",))),
     ):
-        with pytest.raises(NotFound, match="no host or array is called h9"):
+        with pytest.raises(NotFound, match="there is no host or array h9"):
             FaultRunner(site.world, (wrong,))
 
 
@@ -548,7 +548,7 @@ def test_a_mistake_in_carrying_out_faults_fails_the_run(
 
     monkeypatch.setattr(site.world.wires, "cut", broken)
     site.suffer(fault(Kind.PARTITION, "h0", 25.0, 30.0, LinkCut(peers=("vrm",))))
-    with pytest.raises(RunFailed, match="faults cannot be carried out"):
+    with pytest.raises(RunFailed, match="faults cannot be injected"):
         site.at(26.0)
 
 

@@ -214,7 +214,7 @@ def test_where_every_host_has_its_own_process_no_node_can_be_lost(
     launched: Callable[..., Watched],
 ) -> None:
     site = launched()
-    with pytest.raises(Refused, match="set hosts_per_process, or have a rack crash"):
+    with pytest.raises(Refused, match="set hosts_per_process, or crash a rack instead"):
         FaultRunner(site.world, (fault(Kind.NODE_LOSS, "h0", 25.0, 40.0),))
 
 
@@ -245,7 +245,7 @@ def test_in_an_experiment_each_is_struck_seen_and_healed() -> None:
 
 def test_an_experiment_that_is_to_lose_a_node_of_no_meaning_is_refused() -> None:
     node = PlannedFault("node", Kind.NODE_LOSS, 5.0, 5.0, Selector(names=("cna-01",)))
-    with pytest.raises(Refused, match="node_loss: in the simulated world a node is the process of"):
+    with pytest.raises(Refused, match="node_loss: in a simulation, a node is a process shared by"):
         carry_out(small(node))
 
 

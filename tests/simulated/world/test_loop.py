@@ -207,7 +207,7 @@ def test_an_instant_without_end_is_told_with_who_is_in_it(
         loop.create_task(spinning())
 
     loop.call_at(7.0, start)
-    with pytest.raises(Stuck, match=r"time stands still at 7\.0.*spinning of cna-01"):
+    with pytest.raises(Stuck, match=r"time is stuck at 7\.0.*spinning of cna-01"):
         loop.run_until(8.0)
 
 

@@ -105,8 +105,14 @@ def test_nothing_is_overwritten(recorded: Path, tmp_path: Path) -> None:
     [
         (lambda tree: tree.update(format=9), "format 9 is not supported"),
         (lambda tree: tree.pop("digest"), "incomplete"),
-        (lambda tree: tree["configuration"].update(colour="red"), "configuration.colour: unknown"),
-        (lambda tree: tree["configuration"].update(hosts=3), "configuration.hosts: this is not"),
+        (
+            lambda tree: tree["configuration"].update(colour="red"),
+            "configuration.colour: not supported",
+        ),
+        (
+            lambda tree: tree["configuration"].update(hosts=3),
+            "configuration.hosts: expected a list",
+        ),
         (lambda tree: tree["configuration"]["hosts"][1].pop("rack"), "hosts\\[1\\]: incomplete"),
         (lambda tree: tree["configuration"].update(tick_s="soon"), "configuration.tick_s: 'soon'"),
     ],
@@ -125,7 +131,7 @@ def test_a_folder_without_a_run_is_named(tmp_path: Path) -> None:
     with pytest.raises(FusionError, match="not a recorded run"):
         read_manifest(tmp_path)
     (tmp_path / "manifest.json").write_text("{")
-    with pytest.raises(FusionError, match="not JSON"):
+    with pytest.raises(FusionError, match="not valid JSON"):
         read_manifest(tmp_path)
 
 

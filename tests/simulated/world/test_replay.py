@@ -103,11 +103,11 @@ def test_other_code_and_libraries_are_named() -> None:
     assert differences(then, then) == []
     now = replace(then, commit="def", versions={"numpy": "2.0", "python": "3.11"})
     assert differences(then, now) == [
-        "recorded at commit abc, repeated at commit def",
-        "recorded with numpy 1.0, this is 2.0",
+        "recorded at commit abc, replayed at commit def",
+        "recorded with numpy 1.0, now using 2.0",
     ]
     assert differences(then, replace(then, clean=False)) == [
-        "the code of commit abc has uncommitted changes, or had them when the run was recorded"
+        "commit abc has uncommitted changes, or had them when the run was recorded"
     ]
 
 

@@ -94,7 +94,7 @@ def test_power_cut_while_it_comes_on_stays_cut(
             await world.supply.off("cna-01")
         else:
             world.kill_host("cna-01")
-        with pytest.raises(Refused, match="host cna-01 lost its power as it came on"):
+        with pytest.raises(Refused, match="host cna-01 lost power while powering on"):
             await coming
 
     world.run(cut_in_between())
@@ -140,7 +140,7 @@ def test_hosts_that_the_vrm_was_switching_on_come_without_it(launched: Launched)
 
 
 def test_unknown_hosts_are_told(launched: Launched) -> None:
-    with pytest.raises(NotFound, match="no host is called cna-99"):
+    with pytest.raises(NotFound, match="there is no host cna-99"):
         launched(SINGLE).kill_host("cna-99")
 
 
@@ -285,7 +285,7 @@ def test_a_call_that_is_never_answered_is_named(launched: Launched) -> None:
     world.spawn(never())
     with pytest.raises(
         Stuck,
-        match=r"cna-01 waits for an answer of san-1 to /fusion.v1.Power/On since 10.000 s",
+        match=r"cna-01 has been waiting for san-1 to respond to /fusion.v1.Power/On since 10.000 s",
     ):
         world.run_until(2000.0)
 
@@ -293,7 +293,7 @@ def test_a_call_that_is_never_answered_is_named(launched: Launched) -> None:
 def test_a_task_that_never_ends_is_named(launched: Launched) -> None:
     world = launched(SINGLE, until_s=0.9)
     Watchdog(world, task_s=2.0)
-    with pytest.raises(Stuck, match=r"task t-000001 \(.*\) is running since"):
+    with pytest.raises(Stuck, match=r"task t-000001 \(.*\) has been running since"):
         world.run_until(20.0)
 
 

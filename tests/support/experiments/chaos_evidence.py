@@ -145,7 +145,7 @@ def passed() -> Evidence:
             TrafficResult("sql", "web-03", "db-02", 600, 600, 0.2, ()),
         ),
         events=(
-            ObservedEvent(23.0, "warning", "host.disconnected", "host cna-03 is silent"),
+            ObservedEvent(23.0, "warning", "host.disconnected", "host cna-03 is not responding"),
             ObservedEvent(24.2, "error", "host.faulty", "host cna-03 is dead: 5 VMs are restarted"),
             *(
                 ObservedEvent(
@@ -245,7 +245,7 @@ def aborted() -> Evidence:
                 STRUCK_S,
                 math.inf,
                 observed=False,
-                unhealed="cna-03 does not answer",
+                unhealed="cna-03 is not responding",
             ),
         ),
         aborted="vms_running_share <= 0.5 held for 3 s",
@@ -316,8 +316,8 @@ def balanced() -> Evidence:
     )
     moves = tuple(_recommendation("migrate", cause, why, vm=vm) for vm, cause, why in causes if why)
     switches = (
-        _recommendation("power-off", "underload", "host cna-01 off: the load rises to 50 %"),
-        _recommendation("power-on", "demand", "host cna-01 on: the expected load is 81 %"),
+        _recommendation("power-off", "underload", "power off host cna-01: the load rises to 50 %"),
+        _recommendation("power-on", "demand", "power on host cna-01: the expected load is 81 %"),
     )
     looks = tuple(
         replace(look, values={**look.values, "cpu_distance": 0.4 if look.at_s < 75 else 0.08})
@@ -374,7 +374,9 @@ def with_services() -> Evidence:
     services = (
         service_result("shop", 15.75, 18.0, 10.0, outages, degraded, has_objective=True),
         service_result("login", 0.0, 0.0, 0.0),
-        service_result("search", 0.0, 0.0, 0.0, unknown="for a time, probe sent no requests"),
+        service_result(
+            "search", 0.0, 0.0, 0.0, unknown="probe stopped sending requests for a while"
+        ),
     )
     outcomes = {**evidence.run.outcomes, "service_lost_s@shop": 15.75}
     shop = account("shop", 23.0, ("takeover", "<b>web</b>-1", 15.75), kind=AccountKind.SERVICE)

@@ -48,7 +48,7 @@ def test_one_branch_beside_its_original(monkeypatch: pytest.MonkeyPatch) -> None
         "    old (stopped → does not exist), new (does not exist → running on cna-02)",
         "  1 VM on a different host at the end: web-01 (cna-02 → cna-01)",
         "",
-        "FIGURE                      ORIGINAL       BRANCH   DIFFERENCE",
+        "MEASUREMENT                 ORIGINAL       BRANCH   DIFFERENCE",
         "Service downtime of shop         12s           0s         −12s",
         "Failovers                 1 failover  0 failovers  −1 failover",
         "RTO                              12s           0s         −12s",
@@ -87,8 +87,8 @@ def test_equal_events_of_many_hosts_share_a_line() -> None:
         ),
         ("VM a-1 (i-00000001) is fenced: array s-1 accepts nothing", "VM a-1 is fenced"),
         (
-            "cluster one: new settings (drs.automation)",
-            "cluster one: new settings (drs.automation)",
+            "cluster one: settings changed (drs.automation)",
+            "cluster one: settings changed (drs.automation)",
         ),
         ("host b-1 is silent for 3.5 s, longer than usual; it is unknown", None),
     ],
@@ -117,7 +117,7 @@ def test_ten_branches_of_a_large_datacenter_stay_readable(
     assert sum("1,000 VMs" in line for line in found) == 10
     if width > 20:
         assert max(map(len, found)) <= width
-    numbers = " ".join(line for line in found if line.startswith("FIGURE")).split()
+    numbers = " ".join(line for line in found if line.startswith("MEASUREMENT")).split()
     assert [each for each in numbers if each.isdecimal()] == [str(n) for n in range(1, 11)]
 
 

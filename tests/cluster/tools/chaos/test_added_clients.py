@@ -27,7 +27,7 @@ def test_missing_clients_are_added_for_the_time_of_a_block() -> None:
                 await world.at(10.2)
                 (added,) = await world.seen(["case-z"])
                 assert added.answered == added.requests >= 19
-                with pytest.raises(Refused, match=r"there is a client case-z already; .* shut it"):
+                with pytest.raises(Refused, match=r"client case-z already exists; .* shut it"):
                     async with added_clients(choice, network, 100.0):
                         pass
             assert [client.name for client in await world.seen()] == ["a", "b", "c"]

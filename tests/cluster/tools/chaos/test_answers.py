@@ -164,10 +164,10 @@ def test_replication_concerns_only_a_pass_on_data_of_replicas(keys, conditions, 
 def test_notices_are_in_every_view_once(make):
     evidence = make()
     [fault] = evidence.run.faults
-    wide = replace(fault, name="last", spared_links="a still reaches b", further_hosts=("far",))
+    wide = replace(fault, name="last", spared_links="a can still reach b", further_hosts=("far",))
     faults = (*(replace(fault, name=f"f{n}") for n in range(40)), wide, replace(wide, name="again"))
     for view in views(replace(evidence, run=replace(evidence.run, faults=faults))):
-        texts = ("a still reaches b", "also affected: far", "38 more faults")
+        texts = ("a can still reach b", "also affected: far", "38 more faults")
         assert [view.count(text) for text in texts] == [1, 1, 1]
 
 

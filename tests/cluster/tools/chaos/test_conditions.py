@@ -55,7 +55,7 @@ def test_every_sign_with_and_without_units(
             "rto_s <> 3",
             "'rto_s <> 3' is not a condition; expected a measurement, one of >= > <= < =, and",
         ),
-        ("availability >= 99,5%", "'99,5%' has a comma; write 99.5%"),
+        ("availability >= 99,5%", "'99,5%' contains a comma; use 99.5%"),
         (
             "availability >= 120",
             "'120' is not a valid limit for availability; for example, 95%",

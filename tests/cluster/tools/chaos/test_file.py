@@ -223,7 +223,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             {"faults": [a_fault(targets="web-01")]},
             "faults[0].targets: no host named 'web-01'",
         ),
-        ({"faults": [a_fault(peers=False)]}, "faults[0].peers: false is not a mapping; write key:"),
+        ({"faults": [a_fault(peers=False)]}, "faults[0].peers: false is not a mapping; use key:"),
         (
             {"faults": [a_fault(targets={"role": "vm"})]},
             "faults[0].targets.role: this kind cannot target the role vm; use host",
@@ -383,7 +383,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(kind="guest_memory_hog", targets="web-01", rate="fast")]},
-            "faults[0].rate: 'fast' is not a number of bytes per second; write for example 30MiB/s",
+            "faults[0].rate: 'fast' is not a number of bytes per second; "
+            "use a value such as 30MiB/s",
         ),
         (
             {"faults": [a_fault(kind="reboot")]},
@@ -446,7 +447,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"hypotheses": [{"that": "hosts_normal >= 1", "when": "sometimes"}]},
-            "hypotheses[0].when: 'sometimes' is not a valid time to check a hypothesis; possible: "
+            "hypotheses[0].when: 'sometimes' is not a valid time to check a hypothesis; choices: "
             "start, end, edge,",
         ),
         (
@@ -469,7 +470,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["alarms of web-* == 0"]},
-            "expectations[0]: alarms of web-*: no alarm has that name; available for example: "
+            "expectations[0]: alarms of web-*: no alarm has that name; available (among others): "
             "host.disc",
         ),
         (

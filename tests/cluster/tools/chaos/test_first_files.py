@@ -50,12 +50,12 @@ def fault(**keys):
     [
         ({"name": "mine"}, "did you mean experiment?"),
         ({"expect": ["given_up == 0"]}, "did you mean expectations?"),
-        ({"experiment": "Room A"}, "for example Room-A "),
-        ({"experiment": "病历"}, "for example name-1 "),
+        ({"experiment": "Room A"}, "try Room-A "),
+        ({"experiment": "病历"}, "try name-1 "),
         ({"expectations": ["downtime of records <= 9s"]}, "did you mean downtime_s?"),
-        ({"expectations": ["longest_gap_s of records <= 9s"]}, "write service_lost_s of records"),
+        ({"expectations": ["longest_gap_s of records <= 9s"]}, "use service_lost_s of records"),
         ({"expectations": ["availability of records >= 9%"]}, "service_availability of records"),
-        ({"expectations": ["service_lost_s of db-1 <= 9s"]}, "write longest_gap_s of db-1"),
+        ({"expectations": ["service_lost_s of db-1 <= 9s"]}, "use longest_gap_s of db-1"),
         ({"expectations": ["longest_gap_s of db <= 9s"]}, "did you mean db*?"),
         ({"expectations": ["p99 < 1s"]}, "{that: latency_p95_s of VMS <= LIMIT, when: continuous}"),
         (fault(kind="rack_failure"), "host_crash with targets: {rack: NAME}"),
@@ -63,7 +63,7 @@ def fault(**keys):
         (fault(kind="pod_kill", targets={"label": "db"}), "did you mean guest_crash"),
         (fault(kind="partition", targets="db-*"), "{host_of: db-1}"),
         (fault(targets={"host_of": "db-*"}), "not a wildcard; for example, db-1"),
-        ({"hypothesis": "It stays up"}, "write a sentence as question"),
+        ({"hypothesis": "It stays up"}, "put a sentence in question"),
         (
             {"faults": [{"kind": "host_crash", "at": at, "targets": "esx-1"} for at in (50, 5)]},
             "host_crash-2 stays active until the end unless you set lasts",
@@ -81,7 +81,7 @@ def fault(**keys):
         ({"services": [{"name": "a", "needs": [{"standby": "db-2"}]}]}, 'primary: "db-*"'),
         (fault(targets="esx-*", mode="fixed-percent"), "share: 50%"),
         (fault(kind="partition", targets="esx-1", datastore="gold"), "peers: san-1"),
-        (fault(targets="esx-1", grace_period=0), "if none fits, leave it out"),
+        (fault(targets="esx-1", grace_period=0), "if none of these fits, remove it"),
         ({"expectations": ["quorum == true"]}, "hosts_normal >= 2"),
         (fault(kind="lossy_link", targets="esx-1", percent=5), "valid keys for lossy_link: "),
         (fault(kind="slow_storage"), "use slow_link with the array as the target"),
@@ -100,7 +100,7 @@ def fault(**keys):
         ({"expectations": ["errors of db-1 != 0"]}, "for all measurements"),
         (
             {"orders": [{"enter_maintenance": "esx-1", "lasts": "1m"}]},
-            "undo it by another one, such as {at: 8m, exit_maintenance: HOST}",
+            "undo it with another operation, such as {at: 8m, exit_maintenance: HOST}",
         ),
         ({"expectations": ["vm_downtime_s <= 3m"]}, "use downtime_s for a VM's total downtime"),
         ({"expectations": ["duplicate_vms == 0"]}, "violations == 0 checks that no VM runs twice"),
@@ -108,7 +108,7 @@ def fault(**keys):
         (fault(targets="any"), "tests each one in turn"),
         (fault(kind="partition", targets={"between": ["a", "b"]}), "peers: {rack: room-b}"),
         (fault(kind="meteor"), "see 'fusion docs faults'"),
-        (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
+        (fault(kind="reboot", targets="san-1"), "array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
         (
             {"expectations": ["service_lost_s of my records <= 9s"]},
@@ -182,56 +182,65 @@ def needs(**group):
     ("changes", "fix"),
     [
         (needs(primary="db-*", failover="15s"), "did you mean takeover?"),
-        ({"hosts": {"pve1": {"cores": 8}}}, "write a list, with the name in each entry"),
+        (
+            {"hosts": {"pve1": {"cores": 8}}},
+            "not a mapping by name; put the name inside each entry",
+        ),
         ({"hosts": [{"name": "h", "standby": True}]}, "policy: spare-hosts"),
-        (needs(quorum="db-*"), "write the group as {majority: db-*}"),
+        (needs(quorum="db-*"), "use {majority: db-*}, listing the VMs"),
         (needs(majority=2), '2 is not text; for example, majority: "db-*"'),
         (needs(majority="db-*", primary="db-*"), "a majority that elects a leader"),
         (needs(vms="db-*"), "any, all, majority or primary, or {at_least: 2, of: web-*}"),
-        ({"storage": {"arrays": [{"name": "san", "rack": "a"}]}}, "add the fault array_crash"),
+        ({"storage": {"arrays": [{"name": "san", "rack": "a"}]}}, "add an array_crash fault"),
         ({"storage": {"arrays": [{"name": "san", "mirror": "b"}]}}, "with standby: true"),
         (
             {"services": [*DATACENTER["services"], {"name": "web", "needs": [{"any": "records"}]}]},
-            "for that service, write {service: records}",
+            "to refer to that service, use {service: records}",
         ),
-        ({"hosts": [DATACENTER["hosts"][0] | {"rack": "r{}"}]}, "this key takes no pattern"),
+        ({"hosts": [DATACENTER["hosts"][0] | {"rack": "r{}"}]}, "this key doesn't accept patterns"),
         (
             {"vms": [DATACENTER["vms"][0] | {"volumes": [{"size": "1GiB", "datastore": "local"}]}]},
-            "disks of hosts are storage: {local: ",
+            "for host disks, use storage: {local: ",
         ),
-        (needs(any="records"), "there is: db-1, db-2"),
-        ({"clusters": [{"name": "c", "drs": {"enabled": True}}]}, "drs: false switches DRS off"),
-        ({"clusters": [{"name": "c", "drs": {"across": "racks"}}]}, "perhaps with another meaning"),
-        ({"vms": [{"name": "v", "disk": "ceph:32"}]}, "written as volumes: [{size: 32GiB, "),
+        (needs(any="records"), "available: db-1, db-2"),
+        ({"clusters": [{"name": "c", "drs": {"enabled": True}}]}, "use drs: false to disable DRS"),
+        (
+            {"clusters": [{"name": "c", "drs": {"across": "racks"}}]},
+            "which may mean something else",
+        ),
+        (
+            {"vms": [{"name": "v", "disk": "ceph:32"}]},
+            "to define disks, use volumes: [{size: 32GiB, ",
+        ),
         (needs(any="db-*", at_least=2), "{at_least: 2, of:"),
         (needs(any="db-*", optional=True), "under wants"),
         (with_vms(reservation="8GB"), "memory_reservation: 8GiB"),
         (
             with_vms(autoscale=2),
-            "auto_scale? (Range in which the number of vCPUs follows the load, ",
+            "auto_scale? (Minimum and maximum number of vCPUs when scaling with the load, ",
         ),
-        (with_vms(auto_scale={"min": 2}), "the number of VMs does not follow the load"),
+        (with_vms(auto_scale={"min": 2}), "the number of VMs doesn't scale with the load"),
         (with_vms(shares=2), "it belongs in vms[].cpu.shares ("),
-        (needs(any="db-*", min=1), "at_least? (Number of the VMs in 'of' that must answer)"),
-        (with_vms(restart_priority="disabled"), "write ha: false in place of this key"),
-        (with_vms(restart_priority="urgent"), "write high, medium or low"),
+        (needs(any="db-*", min=1), "at_least? (How many of the VMs in 'of' must respond)"),
+        (with_vms(restart_priority="disabled"), "use ha: false instead of this key"),
+        (with_vms(restart_priority="urgent"), "use high, medium or low"),
         ({"clusters": [{"name": "c", "host_failures": 1}]}, "{policy: slots, tolerated_hosts: 1}"),
         (with_vms(load="90%"), "such as {kind: constant, percent: 40})"),
         ({"storage": [{"type": "vSAN"}]}, "like: vsan"),
         ({"rules": []}, "clusters: [{name: production, rules: [{name: spread"),
-        ({"failures_to_tolerate": 1}, "the admission of a cluster"),
+        ({"failures_to_tolerate": 1}, "set a cluster's admission"),
         ({"failures_rates": {}}, "did you mean failure_rates?"),
         (with_vms(topology_spread="zone"), "strength: should"),
-        (with_vms(owner="me"), "if none fits, leave it out"),
-        ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),
-        (with_vms(type="lxc"), "containers are not modelled"),
+        (with_vms(owner="me"), "if none of these fits, remove it"),
+        ({"faults": [{"kind": "host_crash"}]}, "belong in an experiment"),
+        (with_vms(type="lxc"), "containers aren't modelled"),
         (with_vms(nics=[{"type": "virtio"}]), "did you mean kind?"),
-        ({"clients": [{"vms": "db-1, db-2"}]}, "as a list: [db-1, db-2]"),
-        ({"hosts": [DATACENTER["hosts"][0] | {"cpus": 2}]}, "write sockets for the number of"),
+        ({"clients": [{"vms": "db-1, db-2"}]}, "a list if the key accepts several: [db-1, db-2]"),
+        ({"hosts": [DATACENTER["hosts"][0] | {"cpus": 2}]}, "use sockets for the number of"),
         (with_vms(priority="high"), "did you mean restart_priority?"),
         (with_vms(storage="nas"), "such as [{size: 40GiB, datastore: ds-1}])"),
-        (needs(any="db-*", port=80), "possible here: any, all"),
-        ({"clients": [{"vms": "all", "rate": 5}]}, "every: 200ms for 5 a second"),
+        (needs(any="db-*", port=80), "valid keys: any, all"),
+        ({"clients": [{"vms": "all", "rate": 5}]}, "every: 200ms for 5 per second"),
         ({"vms": [DATACENTER["vms"][0] | {"antiAffinity": True}]}, "keep-apart"),
     ],
 )
@@ -247,10 +256,10 @@ def test_the_message_about_a_datacenter_has_the_fix(changes, fix, tmp_path):
         ("ramGB", "did you mean memory?"),
         ("cpu_cores", "did you mean cores?"),
         ("boot_time", "did you mean boot?"),
-        ("boot_ms", "did you mean boot? Write the unit in the value"),
-        ("site", "a file describes one site; write second_site"),
-        ("vm_count", "possible here: name, "),
-        ("backup", "possible here: name, "),
+        ("boot_ms", "did you mean boot? Put the unit in the value"),
+        ("site", "a file describes one site; use second_site"),
+        ("vm_count", "valid keys: name, "),
+        ("backup", "valid keys: name, "),
     ],
 )
 def test_a_key_is_suggested_only_if_it_means_the_same(key, fix, tmp_path):
@@ -360,8 +369,8 @@ def test_the_summary_names_a_takeover_that_takes_no_time(takeover, targets, is_n
 @pytest.mark.parametrize(
     ("text", "fix"),
     [
-        ("question: Pull the cable: is it back?", "put a text with a colon in quotes"),
-        ("faults:\n  - kind: reboot\n     targets: {host_of: db}", "check its indentation"),
+        ("question: Pull the cable: is it back?", "put quotes around text that contains a colon"),
+        ("faults:\n  - kind: reboot\n     targets: {host_of: db}", "check the indentation"),
     ],
 )
 def test_a_colon_needs_quotes_or_another_indentation(text, fix, tmp_path):
@@ -421,7 +430,7 @@ def test_the_summary_names_the_orders_and_the_restarts_that_waited(has_room, tmp
     orders = [{"enter_maintenance": "esx-2"}, {"exit_maintenance": "esx-2", "at": "80s"}]
     changes = fault(at="60s", targets="esx-1") | {"orders": orders, "duration": "2m"}
     output = fusion("chaos", "run", "--verbose", written(tmp_path, {"hosts": hosts}, **changes))[1]
-    assert re.findall("order: (.*) was done", output) == [
+    assert re.findall("operation: (.*) completed", output) == [
         "enter maintenance esx-2 at 0s",
         "exit maintenance esx-2 at 1m20s",
     ]
@@ -509,7 +518,7 @@ def test_a_pass_for_one_host_says_nothing_about_others(targets, limit, is_said, 
     expected = [f"service_lost_s <= {limit}"]
     changes = fault(at="2s", targets=targets) | {"duration": "25s", "expectations": expected}
     output = said_by(tmp_path, **changes)
-    assert "VMs there: db-" in output
+    assert "affected VMs: db-" in output
     assert ("chaos survey" in output) == is_said
 
 
@@ -558,7 +567,9 @@ def test_validate_names_a_rack_that_takes_the_quorum(hosts, arbiter, is_said, tm
     written(tmp_path, in_rooms(*hosts) | cluster)
     output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
     notes = json.loads(output)["notes"]
-    assert any(it.startswith("without rack room-a, cluster c has no") for it in notes) == is_said
+    assert (
+        any(it.startswith("without rack room-a, cluster c loses quorum") for it in notes) == is_said
+    )
 
 
 @pytest.mark.parametrize(
@@ -594,8 +605,8 @@ def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
             2,
             {},
             [
-                "its copies and its quorum need 3 racks, and domain: rack; "
-                "a stretched cluster is not modelled"
+                "its copies and quorum need 3 racks and domain: rack; "
+                "stretched clusters aren't modelled"
             ],
         ),
         ("abc", 2, {"domain": "rack"}, []),
@@ -617,7 +628,7 @@ def test_validate_names_a_pool_that_one_rack_can_block(racks, per_rack, keys, sa
     written(tmp_path, {"hosts": hosts, "storage": {"pools": [pool]}})
     output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
     notes = json.loads(output)["notes"]
-    assert [it.partition("; ")[2] for it in notes if "pool tank can block" in it] == said
+    assert [it.partition("; ")[2] for it in notes if "pool tank could block" in it] == said
 
 
 @pytest.mark.parametrize(

@@ -148,7 +148,7 @@ class TestThePage:
             assert cause in words
         assert "cna-02, rule" in words
         assert "Reason: VM web-14 from cna-01 to cna-02: must not run with web-13" in words
-        assert "host cna-01 on: the expected load is 81 % (done in 15s)" in words
+        assert "power on host cna-01: the expected load is 81 % (done in 15s)" in words
         assert "82 → 61 %" in words
         assert "CPU distance" in words
         quiet = told(chaos_evidence.passed())
@@ -220,7 +220,7 @@ class TestThePage:
     def test_warns_of_what_could_not_be_undone(self) -> None:
         words = told(chaos_evidence.aborted())
         assert "vms_running_share <= 0.5 held for 3 s" in words
-        assert "the link is cut could not be healed: cna-03 does not answer" in words
+        assert "the link is cut could not be healed: cna-03 is not responding" in words
         assert "the link is cut had no visible effect" in words
 
     def test_folds_warnings_beyond_the_first(self) -> None:
@@ -255,7 +255,7 @@ class TestThePage:
         watched = replace(evidence, run=replace(evidence.run, alerts=alerts))
         words = told(watched)
         assert "until FusionHostDown fired for cna-03" in words
-        assert "No Prometheus watched" not in words
+        assert "Alerts weren't recorded" not in words
         assert report.to_json(watched)["alerted_after_s"] == 9.0
 
     def test_shows_what_failed_first(self) -> None:

@@ -16,14 +16,14 @@ def test_a_page_shows_services_and_names_stay_text() -> None:
     assert markup.count("30-day error budget (") == 1
     assert "at least 0s" not in markup
     assert "<b>" not in markup
-    assert "for a time, probe sent no requests" in markup
+    assert "probe stopped sending requests for a while" in markup
     assert "Services" not in page(passed())
 
 
 def test_a_terminal_shows_those_that_were_down_or_are_unknown() -> None:
     words = " ".join(" ".join(lines_of(with_services(), EMPTY, verbose=True)).split())
     assert "also down: shop 16s objective: shop used 0.61 % of its 30-day error budget" in words
-    assert "service shop: down for 15.8s, from 23s" in words
+    assert "service shop: down for 15.8s, starting at 23s" in words
     assert "shop: degraded for 10s without any cache-*" in words
-    assert "search: for a time, probe sent no requests" in words
+    assert "search: probe stopped sending requests for a while" in words
     assert "login" not in words

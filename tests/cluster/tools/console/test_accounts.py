@@ -97,7 +97,7 @@ def accounts_after_resume(state, folder, seconds):
     return shown, dict(expected)
 
 
-@pytest.mark.filterwarnings("ignore:.*without an answer:RuntimeWarning")
+@pytest.mark.filterwarnings("ignore:.*services not responding:RuntimeWarning")
 @pytest.mark.parametrize(("ha", "saved_after_s"), [(True, 8), (False, 150)])
 def test_an_outage_over_a_resume_has_the_account_of_status(ha, saved_after_s, tmp_path):
     services = [{"name": "shop", "needs": [{"any": "db"}]}]

@@ -149,14 +149,17 @@ def test_the_table_has_the_recorded_end_and_not_the_time_of_its_sample(
     ("document", "reason"),
     [
         ({}, "kind: must be one of"),
-        ({"kind": "host_crash"}, "targets: missing; specify a host"),
-        ({"kind": "host_crash", "targets": ["cna-*"]}, "is not the name of any host"),
+        ({"kind": "host_crash"}, "targets: missing; specify the host"),
+        ({"kind": "host_crash", "targets": ["cna-*"]}, "no host named 'cna-[*]'"),
         ({"kind": "host_crash", "targets": ["cna-01"], "lasts": "long"}, "lasts: "),
         ({"kind": "host_crash", "targets": ["cna-01"], "latency": "1s"}, "latency: unknown key"),
         ({"kind": "slow_link", "targets": ["cna-01"], "latency": "much"}, "latency: "),
-        ({"kind": "slow_link", "targets": ["cna-01"]}, "impairs nothing"),
+        ({"kind": "slow_link", "targets": ["cna-01"]}, "has no effect"),
         ({"kind": "partition", "targets": ["cna-01"], "planes": ["air"]}, "planes: 'air'"),
-        ({"kind": "load_burst", "targets": ["web-01"], "percent": None}, "write percent"),
+        (
+            {"kind": "load_burst", "targets": ["web-01"], "percent": None},
+            "load_burst needs percent",
+        ),
     ],
 )
 def test_wrong_faults_are_refused_with_the_field(

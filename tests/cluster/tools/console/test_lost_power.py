@@ -37,7 +37,7 @@ def test_the_vms_of_hosts_without_power_are_silent() -> None:
 
     async def without_power() -> list[str]:
         if (answer := next(answers)) is None:
-            raise FusionError("the launcher does not answer")
+            raise FusionError("the launcher is not responding")
         return answer
 
     async def silent_vms() -> list[float]:

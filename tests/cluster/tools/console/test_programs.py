@@ -69,8 +69,8 @@ def test_the_console_names_no_command(tmp_path: Path, failure: str) -> None:
     [
         ({}, "ok", "All is well"),
         ({"state": "off"}, "ok", "All is well"),
-        ({"state": "starting"}, "ok", "The program of db is starting"),
-        ({"state": "ended", "exit_code": 0}, "degraded", "The program of db has ended"),
+        ({"state": "starting"}, "ok", "The program on db is starting"),
+        ({"state": "ended", "exit_code": 0}, "degraded", "The program on db has exited"),
         ({"state": "ended", "exit_code": 0, "restart": "never"}, "ok", "All is well"),
     ],
 )
@@ -82,9 +82,12 @@ def test_health_follows_programs(changes: dict[str, object], level: str, summary
 @pytest.mark.parametrize(
     ("paused", "failed"),
     [
-        ({"text": "", "cause": "its host hangs"}, {"text": "", "failure": "exit code 1: etcdctl"}),
         (
-            {"text": "db is paused, because its host hangs"},
+            {"text": "", "cause": "its host is hung"},
+            {"text": "", "failure": "exit code 1: etcdctl"},
+        ),
+        (
+            {"text": "db is paused, because its host is hung"},
             {"text": "probe p fails: exit code 1: etcdctl"},
         ),
     ],
@@ -96,7 +99,7 @@ def test_a_record_has_the_states_and_lines_of_its_logs(
     places, document = ProgramPlaces(tmp_path), {"tables": {}, "logs": {}}
     assert with_programs(document, tmp_path) == document
     events = [
-        {"kind": "started", "text": "db has started its program"},
+        {"kind": "started", "text": "db started its program"},
         {"kind": "ready", "text": "db has a program that is ready"},
         {"kind": "paused", **paused},
         {"kind": "probe-failed", "probe": "p", **failed},
@@ -110,7 +113,7 @@ def test_a_record_has_the_states_and_lines_of_its_logs(
     assert [
         (it["began"], it["state"], it["cause"]) for it in found["tables"]["programs"].values()
     ] == [
-        *((0, "starting", None), (1, "ready", None), (2, "paused", "its host hangs")),
+        *((0, "starting", None), (1, "ready", None), (2, "paused", "its host is hung")),
         *((4, "ready", None), (6, "ended", None)),
     ]
     assert found["tables"]["probes"]["1"]["failure"] == "exit code 1"

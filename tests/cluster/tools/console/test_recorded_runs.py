@@ -184,7 +184,7 @@ def alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         (["home"], "home: not a recorded run"),
         (["run/manifest.json"], "is a file"),
         (["run", "run", "run"], "one, or two"),
-        (["run", "--force"], "--force: only with --to"),
+        (["run", "--force"], "--force: requires --to"),
         (["run", "--to", "run"], "run is a folder"),
         (["--to", "page.html"], "no datacenter is running"),
     ],

@@ -35,7 +35,7 @@ def test_the_console_gives_all_that_it_knows(tmp_path: Path) -> None:
                 assert "<title>halle" in page.text
         finally:
             server.close()
-        with pytest.raises(Unreachable, match="does not answer"):
+        with pytest.raises(Unreachable, match="is not responding"):
             saved_page(run)
         with run_page(tmp_path) as page:
             page.ask_console(run)  # the report is complete without it

@@ -130,7 +130,7 @@ def test_a_forecast_begins_in_a_block_and_shows_a_loss():
         now = present_of(dc)
     blocked = effects_of(now, "vrm_crash", "vrm", lasts_s=3)["on-h1"]
     assert blocked.already
-    assert blocked.why == "pool tank blocked (h3 is missing; no current copy is up)"
+    assert blocked.why == "pool tank blocked (h3 is missing; no up-to-date copy is available)"
     assert [it.data_lost for it in effects_of(now, "disk_loss", "h1").values()] == [True] * 3
 
 
@@ -157,7 +157,7 @@ def test_one_process_gives_the_states_without_a_trace():
         states = at_once(PoolsStub(vrm).ReadPoolStates(ReadPoolStatesQuery()))
         assert "on-h1/0" in states.state[0]
         dc.fault("array_crash", "tank")
-        with pytest.raises(Refused, match="tank does not answer"):
+        with pytest.raises(Refused, match="tank is not responding"):
             present_of(dc)
 
 

@@ -133,7 +133,7 @@ def test_a_second_command_prints_the_address_of_the_first(observed: Observed) ->
     assert observed.other.document["url"] == observed.owner.document["url"]
     code, messages = observed.other.end()
     assert (code, messages.count("already started by")) == (0, 1)
-    assert "repeating" not in messages
+    assert "replaying" not in messages
 
 
 @needs_prometheus
@@ -191,7 +191,7 @@ def test_the_end_of_grafana_leaves_prometheus_running(tmp_path: Path) -> None:
         server = PrometheusServer(command.document["prometheus_url"])
         (folder,) = (home / ".observe").iterdir()
         send(recorded_observers(folder)["grafana"].process, signal.SIGKILL)
-        assert any("grafana has ended unexpectedly" in line for line in command.process.stderr)
+        assert any("grafana exited unexpectedly" in line for line in command.process.stderr)
         assert server.query("vector(1)")
         assert command.end(signal.SIGTERM)[0] == 0
 
@@ -209,8 +209,8 @@ def test_a_grafana_that_fails_is_named_and_the_end_of_prometheus_is_an_error(
         send(recorded_observers(folder)["prometheus"].process, signal.SIGKILL)
         code, messages = command.end()
     assert code == 1
-    assert "warning: grafana has ended unexpectedly; see " in messages
-    assert "error: prometheus has ended unexpectedly; see " in messages
+    assert "warning: grafana exited unexpectedly; see " in messages
+    assert "error: prometheus exited unexpectedly; see " in messages
     becomes(lambda: programs_in(home), [])
 
 
@@ -236,8 +236,8 @@ def empty(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("out/report.json", "observe out", "a report, not a recorded run"),
         ("out/picture.bin", "observe out", "this run is still in progress, or was interrupted"),
         ("out/manifest.json", "observe out", "prometheus is not installed: install the package"),
-        ("", "chaos run a-site-dies --observe", "--observe: only with --world live"),
-        ("", "chaos run a-site-dies --rules r.yaml", "--rules: only with --world live"),
+        ("", "chaos run a-site-dies --observe", "--observe: requires --world live"),
+        ("", "chaos run a-site-dies --rules r.yaml", "--rules: requires --world live"),
         ("", "chaos run a-site-dies --world live --observe", "prometheus is not installed"),
     ],
 )

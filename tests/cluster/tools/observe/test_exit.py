@@ -48,7 +48,7 @@ def test_it_says_when_alerts_first_fired_and_leaves_no_process(fusion, run):
     again = fusion("observe", "run", "--exit")
     assert again.code == 0
     assert "25.5s  FusionProcessDown\n" in again.out
-    assert "repeating" not in again.err
+    assert "replaying" not in again.err
 
 
 def test_it_works_beside_a_command_that_shows_the_run(fusion, run):

@@ -48,7 +48,7 @@ def test_panels_and_alerts_have_the_causes_and_seconds_of_the_account(story, tmp
             replay.dashboard("datacenter", at_s).rows("Down now"), key=lambda row: row["kind"]
         )
     assert (service["name"], guest["name"]) == ("shop", "app")
-    assert service["waiting for"] == guest["waiting for"] == "boot of app (vms.boot)"
+    assert service["waiting for"] == guest["waiting for"] == "booting app (vms.boot)"
     assert service["down for"] + service["back in"] == pytest.approx(account["lost_s"], abs=2)
 
 

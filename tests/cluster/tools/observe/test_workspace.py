@@ -64,7 +64,7 @@ def test_a_full_disk_is_explained(tmp_path, monkeypatch, is_seen_in_advance):
         monkeypatch.setattr(disk, "free_bytes", lambda _: 4096)
     else:
         monkeypatch.setattr(Workspace, "claim", fail)
-    with pytest.raises(Refused, match=r"is full.*; make room, or set FUSION_HOME"):
+    with pytest.raises(Refused, match=r"is full.*; free up space, or set FUSION_HOME"):
         observe_record(RECORD, (), terminal=None)
 
 

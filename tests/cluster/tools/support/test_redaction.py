@@ -36,7 +36,7 @@ def test_what_has_the_form_of_a_secret_is_removed(text):
     [
         "http://127.0.0.1:17001/metrics",
         "https://127.0.0.1:7443",
-        "log in first: the header has no token of an open session",
+        "log in first: the header doesn't contain a valid session token",
         "host 'cna-b' lacks 'production' since rack b's switch is down",
         "the administrator has basic requirements",
     ],

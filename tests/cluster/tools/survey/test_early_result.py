@@ -81,7 +81,7 @@ def test_only_a_terminal_gets_the_early_result(
 
     # The first progress line of the pairs divides the output of the terminal.
     before_pairs, from_pairs_on = on_terminal.err.split("0 of 2 pairs", 1)
-    assert "2 of 2 runs of single failures" in before_pairs
+    assert "2 of 2 single-failure runs" in before_pairs
     assert "Early result: all 2 single failures, not confirmed" in before_pairs
     assert "may help (not tested): " in before_pairs  # a remedy for the weak spot
     assert "could add at most" in before_pairs  # a bound on the downtime from pairs

@@ -54,7 +54,7 @@ def test_the_document_does_not_depend_on_the_number_of_processes(tmp_path: Path)
 @pytest.mark.parametrize(
     ("options", "words"),
     [
-        (["--within", "0"], "--within: there is no time to try anything"),
+        (["--within", "0"], "--within: too short to test anything"),
         (["--within", "soon"], "--within: 'soon' is not a duration"),
         (["--report", "{file}"], "--report: {file} cannot be created"),
         (["--compare", "{file}", "--report", "{folder}"], "changed cannot be created"),

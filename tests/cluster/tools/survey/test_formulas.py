@@ -40,7 +40,7 @@ def test_both_hosts_of_two_fail_together(tmp_path: Path) -> None:
     assert db.expected_s == pytest.approx(BOTH_S, rel=0.1)
     assert db.verdict is not Verdict.MET
     assert [spot.services[0].why for spot in result.weak_spots] == [
-        "host h2 down (no other host answers)"
+        "host h2 down (no other host is responding)"
     ]
 
 

@@ -43,7 +43,10 @@ def test_a_single_host(tmp_path: Path) -> None:
         "vms": [{**VM, "name": "web"}],
         "services": [{"name": "shop", "needs": [{"all": "web"}]}],
     }
-    assert surveyed(tmp_path, tree)["host h1 dies: shop"] == "host h1 down (no other host answers)"
+    assert (
+        surveyed(tmp_path, tree)["host h1 dies: shop"]
+        == "host h1 down (no other host is responding)"
+    )
 
 
 def test_services_that_share_vms(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ from cluster import Datacenter
 from cluster.tools.survey.terminal.text import lines
 from tests.cluster.tools.survey.short_surveys import deaths
 
-SENTENCE = "restarts overfill the memory of h2"
+SENTENCE = "restarts overfill memory on h2"
 
 
 def design(memory):

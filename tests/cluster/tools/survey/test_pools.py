@@ -87,7 +87,7 @@ def test_a_death_stalls_a_service_and_two_block_it(tmp_path):
         web.why
         == "pool tank blocked (h1, h2 are missing; the monitors (h1, h2, h3) have no quorum)"
     )
-    assert (web.remedy, web.rebuilt_s) == ("give tank five monitors, which takes 5 hosts", None)
+    assert (web.remedy, web.rebuilt_s) == ("give tank five monitors, which requires 5 hosts", None)
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,8 @@ def test_it_exits_with_3_if_not_all_were_tried(fusion, tmp_path):
 def test_options_that_need_a_year_are_refused(fusion, tmp_path, option):
     result = survey(fusion, written(tmp_path), *option)
     assert result.code == 2
-    assert f"{option[0]}: it needs the yearly figures" in " ".join(result.err.split())
+    refusal = f"{option[0]} and --quick can't be used together, because --quick doesn't estimate"
+    assert refusal in " ".join(result.err.split())
 
 
 def test_it_names_the_hosts_that_power_management_may_switch_off(fusion, tmp_path):

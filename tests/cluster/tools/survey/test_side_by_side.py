@@ -131,11 +131,11 @@ def test_a_design_without_room_says_by_how_much_and_is_not_simulated(fusion, tmp
     assert design["capacity"]["shortage"] == {
         "vms": 1,
         "memory_bytes": 6 * 2**30,
-        "how_much": "all VMs together need 112 % of the memory",
+        "how_much": "all VMs combined need 112 % of the memory",
     }
     assert (design["better"], design["failures"]["host"]["worst"]) == ([], None)
     [error] = ElementTree.parse(junit).iter("error")
-    assert "It was not simulated: wiki will not start" in error.get("message")
+    assert "Not simulated: wiki will not start" in error.get("message")
 
 
 def test_the_page_and_the_terminal_say_the_same(fusion, tmp_path):
@@ -148,9 +148,9 @@ def test_the_page_and_the_terminal_say_the_same(fusion, tmp_path):
         assert "1 VM is missing or off: web" in text
         assert "Nothing counts as better" in text
         assert "built-in*" in text
-        assert "no source for those of FusionCompute" in text
+        assert "no source was found for FusionCompute" in text
         assert "assumed rack" in text
-        assert "Not counted: prices and licences, failures of single disks, storage traffic" in text
+        assert "Not counted: prices and licences, single-disk failures, storage traffic" in text
     for number, design in enumerate(json.loads((out / "survey.json").read_bytes())["designs"], 1):
         assert f'href="design-{number}/survey.html"' in page
         assert json.loads((out / f"design-{number}/survey.json").read_bytes()) == design["survey"]
@@ -186,7 +186,7 @@ def test_a_bad_design_is_refused_before_any_simulation(fusion, tmp_path, monkeyp
 def test_a_full_survey_compares_only_two_designs(fusion):
     done = fusion("chaos", "survey", "demo", "--compare", "demo", "--compare", "demo")
     assert done.code == 2
-    assert "give it once, or add --quick" in " ".join(done.err.split())
+    assert "specify it once, or add --quick" in " ".join(done.err.split())
 
 
 def test_nothing_is_better_in_a_design_that_lacks_cpu(fusion, tmp_path):
@@ -197,7 +197,7 @@ def test_nothing_is_better_in_a_design_that_lacks_cpu(fusion, tmp_path):
     file.write_text(json.dumps({"base": today, "replaces": "hosts", "hosts": slow}), "utf-8")
     _, design = compare(fusion, today, str(file)).document["designs"]
     assert design["better"] == []
-    assert any("900 MHz of CPU short" in each["text"] for each in design["worse"])
+    assert any("short of CPU by 900 MHz" in each["text"] for each in design["worse"])
 
 
 def test_lost_protection_and_usable_storage_are_shown(fusion, tmp_path):

@@ -77,17 +77,20 @@ def test_the_time_ends_before_anything_was_tried(fusion: Fusion, tmp_path: Path)
 @pytest.mark.parametrize(
     ("services", "words"),
     [
-        ("[{name: a, needs: [{any: nobody}]}]", "names no VM"),
+        ("[{name: a, needs: [{any: nobody}]}]", "doesn't match any VM"),
         ("[{name: a, needs: [{service: b}]}, {name: b, needs: [{service: a}]}]", "is a circular"),
         ("[{name: a, needs: [{any: web-1}], objective: 120%}]", "objective"),
-        ("[{name: a, needs: [{any: web-1, all: web-2}]}]", "exclude each other"),
-        ("[{name: a, needs: [{at_least: 3, of: web-*}]}]", "3 of 2 VMs can never answer"),
-        ("[{name: a, needs: [{any: web-1, over: sql}]}]", "not a traffic entry of this file"),
-        ("[{name: a, needs: [{any: [web-1, nobody]}]}]", "'nobody' names no VM"),
+        ("[{name: a, needs: [{any: web-1, all: web-2}]}]", "can't be used together"),
+        (
+            "[{name: a, needs: [{at_least: 3, of: web-*}]}]",
+            "3 VMs must respond, but the group has only 2",
+        ),
+        ("[{name: a, needs: [{any: web-1, over: sql}]}]", "not a traffic entry in this file"),
+        ("[{name: a, needs: [{any: [web-1, nobody]}]}]", "'nobody' doesn't match any VM"),
         (
             "[{name: a, needs: [{any: 'web-*', over: calls}]}]\n"
             "traffic: [{name: calls, from: web-1, to: [web-2], port: 80}]",
-            "calls has no requests to web-1",
+            "calls doesn't send requests to web-1",
         ),
     ],
 )

@@ -197,9 +197,9 @@ def test_ctrl_c_keeps_the_years_so_far(
 @pytest.mark.parametrize(
     ("options", "words"),
     [
-        (["--years", "3"], "--years: only together with --verify"),
-        (["--verify", "--years", "0"], "--years: write a number from"),
-        (["--verify", "--years", "nan"], "--years: write a number from"),
+        (["--years", "3"], "--years: requires --verify"),
+        (["--verify", "--years", "0"], "--years: must be between"),
+        (["--verify", "--years", "nan"], "--years: must be between"),
     ],
 )
 def test_bad_years_are_refused(fusion: Fusion, file: str, options: list[str], words: str) -> None:
@@ -214,6 +214,6 @@ def test_time_that_cannot_be_skipped_is_refused_before_the_survey(
     monkeypatch.setattr(simulated_years, "EXACT_S", 30.0)
     done = fusion("chaos", "survey", "two-sites", "--verify")
     assert done.code == 2
-    assert "--verify: a year would take days" in done.err
+    assert "--verify: simulating a year would take days" in done.err
     assert "second site" in done.err
     assert not done.out

@@ -28,7 +28,7 @@ PLANNED = {
         ("fraud", "host big is isolated", "its VMs left running"),
     ],
     "clinic": [
-        ("images", "host n1 dies", "it needs a GPU t4"),
+        ("images", "host n1 dies", "it needs GPU model t4"),
         ("login", "host n2 dies", "no HA for login"),
         ("records", "array old dies", "all VMs in records-*"),
         ("records", "rack r1 loses power", "all VMs in records-*"),
