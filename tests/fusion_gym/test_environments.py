@@ -228,7 +228,7 @@ def plain(folder, vm=""):
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_hosts_without_power_are_named_unless_the_reward_is_another(kind, tmp_path):
-    with pytest.warns(UserWarning, match="1 of 1 hosts of plain have no power curve"):
+    with pytest.warns(UserWarning, match="1 of 1 hosts in plain have no power curve"):
         made(kind, plain(tmp_path))
     made(kind, plain(tmp_path), reward=lambda passed: -passed.waiting_s)
 

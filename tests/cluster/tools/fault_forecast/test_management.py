@@ -51,7 +51,7 @@ def test_a_restart_waits_for_the_rest_of_an_outage(outage: str) -> None:
         begin(dc)
         dc.run(10)
         why = dc.status().management_down
-        assert check_forecast(dc, "h3") == [f"management is already down: {why}; HA waits"]
+        assert check_forecast(dc, "h3") == [f"management is already down: {why}; HA is waiting"]
 
 
 def test_a_takeover_waits_for_a_standby_that_boots() -> None:

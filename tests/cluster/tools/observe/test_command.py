@@ -143,7 +143,7 @@ def test_programs_listen_on_loopback_and_end_with_the_command(observed: Observed
     assert listening == {told["prometheus_url"], told["grafana_url"]}
     assert all(url.startswith("http://127.0.0.1:") for url in listening)
     code, messages = observed.owner.end(signal.SIGINT)
-    assert (code, messages.splitlines()[-1]) == (0, "ended Prometheus and Grafana")
+    assert (code, messages.splitlines()[-1]) == (0, "stopped Prometheus and Grafana")
     assert programs_in(home) == []
     with observing(home, str(observed.record)) as again:
         assert again.document["replay"] == told["replay"] | {"cached": True}

@@ -185,7 +185,7 @@ def test_the_failed_part_is_named_until_a_change_of_it_passes(tmp_path):
     loaded = written(tmp_path, TWO, faults=[fault(targets=["h1", "h2"])])
     evidence = failure_of(loaded)
     assert list(Remedies(loaded, evidence, are_wanted=False).lines()) == [
-        "--remedies tests 1 change",
+        "add --remedies to test 1 change",
         "may help (not tested): add hosts in another rack or site, with independent power",
     ]
     document = Remedies(loaded, evidence, are_wanted=True).document()

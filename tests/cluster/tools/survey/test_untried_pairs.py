@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import random
 from dataclasses import replace
 from itertools import pairwise
@@ -136,7 +137,7 @@ def test_text_and_page_name_the_bound(most_s: float | None, pairs: int, words: s
     shop = replace(service("shop"), untried_pairs_s=most_s)
     found = replace(result(["shop"]), services=(shop,), pairs=pairs, pairs_planned=bool(pairs))
     for output in (" ".join(text for _, text in lines(found, "")), page(found, "", "", {})):
-        assert words in output
+        assert words in html.unescape(output)
         assert ("untested pairs could add at most 11 min" in output) == bool(most_s)
     assert "not tested" not in " ".join(extent(result(["shop"])))
 
