@@ -43,7 +43,7 @@ class Group(Entry):
     primary: Names | None = None
     """One of these VMs is the leader and must respond, while the others are on standby."""
     service: Reference | None = None
-    """Another service that must be up."""
+    """Another service that must be responding."""
     at_least: Annotated[Whole, Limits(1)] | None = None
     """How many of the VMs in `of` must respond."""
     of: Names | None = None
