@@ -221,7 +221,7 @@ class _Loads:
         at_s = _cell(row, READ_AT, source, line, header)
         if at_s < self._at_s:
             place = tables.place_of(source, line, header, READ_AT)
-            raise InvalidInput(f"{place}: the time goes backwards; sort the readings by time")
+            raise InvalidInput(f"{place}: time goes backwards; sort the readings by time")
         self._at, self._at_s = row[READ_AT], at_s
 
     def _add(self, name: str, load: float) -> None:

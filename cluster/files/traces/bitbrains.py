@@ -167,7 +167,7 @@ def _checked_readings(
             several = (
                 "" if vm is not None else ", or add a VM column if the file covers several VMs"
             )
-            raise InvalidInput(f"{place}: the time goes backwards; {instants.remedy}{several}")
+            raise InvalidInput(f"{place}: time goes backwards; {instants.remedy}{several}")
         last_s[name] = at_s
         values = [tables.cell_number(row, each, source, line, header) for each in columns[1:]]
         if not any(map(math.isnan, values)):

@@ -50,7 +50,7 @@ def read(path: Path, source: str, selection: Selection) -> TraceSet:
                 at = tables.place_of(source, line, header, column)
                 raise InvalidInput(f"{at}: a VM needs both CPUs and memory")
         if not at_s >= last_s:
-            raise InvalidInput(f"{place}: the time goes backwards; sort the rows by time")
+            raise InvalidInput(f"{place}: time goes backwards; sort the rows by time")
         last_s = at_s
         if kind == CREATION:
             if name in place_of:

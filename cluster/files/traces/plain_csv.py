@@ -145,7 +145,7 @@ def _read_file(
             elif at_s < vm.at_s[-1]:
                 place = tables.place_of(source, line, header, columns.time)
                 raise InvalidInput(
-                    f"{place}: the time goes backwards for VM {name!r}; {instants.remedy}"
+                    f"{place}: time goes backwards for VM {name!r}; {instants.remedy}"
                 )
             elif columns.apart:
                 labels, last = columns.labels(row), vm.labels

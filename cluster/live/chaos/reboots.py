@@ -29,7 +29,7 @@ class Reboots:
         off = await self._power.without_power()
         for host in written.fault.targets:
             if host in off:
-                raise Refused(f"{host} is powered off and cannot be rebooted; power it on")
+                raise Refused(f"{host} is powered off and can't be rebooted; power it on")
         await asyncio.gather(*(self._reboot(written, host) for host in written.fault.targets))
 
     async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:

@@ -72,8 +72,8 @@ def numa_violations(
     if numa.cpus and reservation_mhz > len(numa.cpus) * vcpu_mhz:
         yield Violation(
             "numa.cpus",
-            f"{len(numa.cpus)} CPUs can't provide the {format_mhz(reservation_mhz)} that the VM "
-            "reserves",
+            f"{format_count(len(numa.cpus), 'CPU')} can't provide the "
+            f"{format_mhz(reservation_mhz)} that the VM reserves",
             "add more CPUs, or lower the reservation",
         )
     if numa.virtual_nodes > vcpus:

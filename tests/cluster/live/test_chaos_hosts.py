@@ -227,7 +227,7 @@ def test_a_reboot_is_one_order_and_leaves_nothing_to_undo(run: RunState) -> None
         assert (health.acting, health.detail) == (True, "cna-01, cna-02 rebooted")
         await injector.heal(name)
         machine.on.pop("cna-02")
-        with pytest.raises(Refused, match="cna-02 is powered off and cannot be rebooted"):
+        with pytest.raises(Refused, match="cna-02 is powered off and can't be rebooted"):
             await injector.inject(reboot)
         assert injector.under_way() == []
 

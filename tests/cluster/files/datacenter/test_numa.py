@@ -71,7 +71,7 @@ def test_hosts_have_the_settings_of_their_cluster(tmp_path: Path) -> None:
         ({"numa": "{nodes: 0, cpus: 1}"}, "vms[0].numa: a VM can be bound to nodes or to CPUs"),
         (
             {"numa": "{cpus: 3}, cpu: {reservation: 3000}"},
-            "vms[0].numa.cpus: 1 CPUs can't provide the 3 GHz that the VM reserves; add more CPUs",
+            "vms[0].numa.cpus: 1 CPU can't provide the 3 GHz that the VM reserves; add more CPUs",
         ),
         (
             {"numa": "{virtual_nodes: 8}"},

@@ -337,7 +337,7 @@ def write(name: str, text: str) -> Callable[[Path], Path]:
     [
         (
             write("a.csv", "time,vm,cpu\n300,a,1\n0,a,1\n"),
-            "t, line 3, column 'time': the time goes backwards for VM 'a'; sort the rows by time",
+            "t, line 3, column 'time': time goes backwards for VM 'a'; sort the rows by time",
         ),
         (write("a.csv", "time,cpu\n0,x\n"), "t, line 2, column 'cpu': 'x' is not a number"),
         (
@@ -416,7 +416,7 @@ def write(name: str, text: str) -> Callable[[Path], Path]:
         ),
         (
             write("a.csv", "vmid,cpu,memory,time,type\n0,1,2,9,0\n1,1,2,3,0\n"),
-            "t, line 3, column 'time': the time goes backwards; sort the rows by time",
+            "t, line 3, column 'time': time goes backwards; sort the rows by time",
         ),
     ],
 )
