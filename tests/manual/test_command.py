@@ -122,23 +122,23 @@ def test_a_misspelled_word_among_others_gets_a_hint(fusion: Fusion) -> None:
     said = fusion("docs", "memory", "balooning")
     assert said.code == 0
     assert said.out.startswith("memory")
-    assert said.err == "No page has the word 'balooning'; did you mean ballooning?\n"
+    assert said.err == "No page contains the word 'balooning'; did you mean ballooning?\n"
 
 
 @pytest.mark.parametrize(
     ("written", "hint"),
     [
         ("afinity", "did you mean affinity?"),
-        ("xyzzy qwerty", "'fusion docs' lists all"),
-        ("how is it", "'fusion docs' lists all"),
-        ("", "'fusion docs' lists all"),
+        ("xyzzy qwerty", "'fusion docs' lists all pages"),
+        ("how is it", "'fusion docs' lists all pages"),
+        ("", "'fusion docs' lists all pages"),
         ("networks.md", "did you mean network?"),
     ],
 )
 def test_words_that_no_page_has_are_an_error(fusion: Fusion, written: str, hint: str) -> None:
     said = fusion("docs", written, "--json")
     assert said.code == 2
-    assert said.document["error"]["message"] == f"there is no page {written!r}; {hint}"
+    assert said.document["error"]["message"] == f"page {written!r} not found; {hint}"
 
 
 @pytest.mark.parametrize(
