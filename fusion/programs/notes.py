@@ -17,10 +17,10 @@ AS_MODELS = "programs and probes: skipped; their VMs are treated as models"
 ONLY_SPEED_1 = "real programs need real time, so the speed stays at 1"
 NO_ADVANCE = "real programs need real time, so the clock can't be advanced; wait instead"
 
-#: Among the notes of the datacenter in a record.
+#: Among the notes of the datacenter in a record. Records are recognised by these very words.
 NOT_REPEATABLE = (
-    "real programs ran in the VMs, so this run can't be repeated exactly; a rerun treats the VMs "
-    "as models"
+    "real programs ran in the VMs, so this run does not repeat exactly; a repetition treats the "
+    "VMs as models"
 )
 
 

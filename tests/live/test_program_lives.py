@@ -134,7 +134,7 @@ def test_a_record_names_no_program_and_does_not_repeat(dc, tmp_path):
     dc.write_run(tmp_path / "run")
     texts = [it.read_bytes() for it in (tmp_path / "run").rglob("*") if it.is_file()]
     assert not any(b"witness_program" in text for text in texts)
-    assert any(b"can't be repeated exactly" in text for text in texts)
+    assert any(b"does not repeat exactly" in text for text in texts)
     assert (tmp_path / "run" / "programs" / "logs" / "a.jsonl").exists()
 
 
