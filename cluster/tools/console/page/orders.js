@@ -138,7 +138,7 @@ function follow(one, { run }) {
       one.tasks.reduce((sum, task) => sum + (task.status === "succeeded" ? 100 : task.percent ?? 0), 0) / one.tasks.length,
     );
     const reason = open.find((task) => task.status === "pending")?.reason;
-    one.text = reason ? `Waiting for ${reason}` : percent ? `${percent}\u00a0%` : "In progress";
+    one.text = reason ? `Queued: ${reason}` : percent ? `${percent}\u00a0%` : "In progress";
     if (open[0].kind === ROLL && open[0].reason) one.text = `${percent}\u00a0% · ${open[0].reason}`;
     return;
   }

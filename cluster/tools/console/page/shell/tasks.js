@@ -104,6 +104,6 @@ function TaskRow(tasks, page) {
 /** Why tasks failed or are queued, their warnings, or the current step. @param {Task[]} tasks @param {string} status */
 function Reasons(tasks, status) {
   const reasons = [...new Set(tasks.map((task) => task.reason).filter(Boolean))], more = reasons.length - MOST_REASONS;
-  const lead = status === "succeeded" ? "Warning: " : status === "pending" ? "Waiting for " : "";
+  const lead = status === "succeeded" ? "Warning: " : "";
   return [reasons.slice(0, MOST_REASONS).map((reason) => h("p", lead, reason)), more > 0 && h("p", `and ${plural(more, "other reason")}`)];
 }
