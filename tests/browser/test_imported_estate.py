@@ -124,7 +124,7 @@ def test_hosts_keep_their_places_in_a_running_datacenter(page: Page, estate: Dat
         (
             WITHOUT_HA,
             "9 VMs would stay down: build-01, build-03, build-05 and 6 more "
-            "(cluster HA is disabled",
+            "(HA is off in the cluster",
         ),
     ],
 )

@@ -135,7 +135,7 @@ def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]
     carried = [{plane for nic in host.nics for plane in nic.planes} for host in struck]
     if spared := [plane for plane in needed if any(plane not in planes for planes in carried)]:
         yield (
-            f"no NIC carries {' and '.join(spared)} traffic (to include "
+            f"{' and '.join(spared)} traffic continues because no NIC carries it (to include "
             f"it, set planes: [{', '.join(needed)}] in hosts.nics)"
         )
 

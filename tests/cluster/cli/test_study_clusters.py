@@ -49,7 +49,7 @@ def test_each_cluster_has_a_row_with_its_harm(fusion, tmp_path):
     assert "local without host local1: phone cannot run: local disks" in done.out
     text = " ".join(done.out.split())
     assert "3 would leave VMs down; hosts are overfilled in 2 of these cases" in text
-    assert "manual1: 1 VM would stay down: manual-vm (cluster HA is disabled)" in text
+    assert "manual1: 1 VM would stay down: manual-vm (HA is off in the cluster)" in text
 
 
 @pytest.mark.parametrize(("db_memory", "overfilled"), [("32GiB", []), ("33GiB", ["full2"])])

@@ -29,7 +29,7 @@ def page_text(folder):
     ("changes", "reason"),
     [
         ({"vm": {"ha": False}}, "no HA"),
-        ({"cluster": {"ha": False}}, "cluster HA is disabled"),
+        ({"cluster": {"ha": False}}, "HA is off in the cluster"),
         ({"neighbour": "12GiB"}, "no host has room"),
         ({"vm": {"ha": False}, "neighbour": "12GiB"}, "no HA"),
         ({"vm": {"pinned_to": "h1"}}, "no suitable host"),

@@ -224,5 +224,5 @@ def test_words_count_all_vms(fates, words):
 
 def test_a_forecast_has_the_same_reasons():
     reasons = {"x": reason_for(Cause.HA_OFF, key="clusters.ha"), "y": reason_for(Cause.NO_ROOM)}
-    expected = "2 VMs would stay down: x (cluster HA is disabled); y (no host has room)"
+    expected = "2 VMs would stay down: x (HA is off in the cluster); y (no host has room)"
     assert format_staying_down(reasons) == expected

@@ -217,7 +217,9 @@ def test_faults_follow_the_leader(experiment):
     assert run.services[0].lost_s == pytest.approx(10)
 
 
-@pytest.mark.parametrize(("service", "words"), [("shop", "has no leader"), ("db", "any service")])
+@pytest.mark.parametrize(
+    ("service", "words"), [("shop", "has no leader"), ("db", "no service named 'db'")]
+)
 def test_a_leader_that_cannot_exist_is_refused(experiment, service, words):
     faults = [{"kind": "reboot", "targets": {"leader_of": service}}]
     with pytest.raises(InvalidInput, match=words):

@@ -142,7 +142,7 @@ def test_reboots_at_one_time_are_named_with_the_advice_to_take_turns(tmp_path):
     evidence = carry_out(experiment)
     text = " ".join(lines_of(evidence, experiment.datacenter))
     assert "requested shutdown of db-1 (vms.shutdown; vm reboot db-1 at 2s)" in text
-    assert "in turn" in advice_for(evidence, experiment.datacenter)[1]
+    assert "one at a time" in advice_for(evidence, experiment.datacenter)[1]
 
 
 @pytest.mark.parametrize(("vm", "boot_s"), [({}, 4), (LIMITED_BOOT, 80)])

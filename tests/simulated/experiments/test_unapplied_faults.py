@@ -162,4 +162,4 @@ def test_a_fault_of_storage_needs_both_the_setting_and_the_kernel_to_reach_a_pro
     assert why_spared(crash, usual) == ""
     assert "intercept_syncs: false" in why_spared(crash, replace(usual, intercept_syncs=False))
     assert "this kernel" in why_spared(crash, replace(usual, kernel_holds_syncs=False))
-    assert "no space" in why_spared(FaultKind.FULL_DATASTORE, usual)
+    assert "doesn't use any datastore space" in why_spared(FaultKind.FULL_DATASTORE, usual)

@@ -118,7 +118,7 @@ def settled(there: Site) -> None:
 
 def test_start_wakes_and_other_requests_are_refused() -> None:
     with served() as there:
-        assert "can't wake VM .* while it is running" in refusal(there, "WakeVm")
+        assert "can't wake VM web (i-00000001) while it is running" in refusal(there, "WakeVm")
         hibernation = there.ask(lambda: there.vrm.HibernateVm(order("hibernate")))
         busy = f"is busy with task {hibernation.id} (vm.hibernate)"
         for method in ("HibernateVm", "WakeVm", "StopVm", "DeleteVm", "StartVm", "PauseVm"):
@@ -138,7 +138,9 @@ def test_a_vm_with_a_gpu_or_without_a_guest_is_refused() -> None:
     off = replace(plain.vms[1], start=False)
     with site_of(replace(plain, vms=(with_gpu, off), clients=())) as there:
         assert "and GPU memory can't be saved" in refusal(there, "HibernateVm")
-        assert "can't hibernate VM .* while it is stopped" in refusal(there, "HibernateVm", "other")
+        assert "can't hibernate VM other (i-00000002) while it is stopped" in refusal(
+            there, "HibernateVm", "other"
+        )
 
 
 @contextmanager

@@ -166,5 +166,5 @@ def test_a_failed_limit_names_the_cut_of_the_line(tmp_path, vm):
         expectations=["rpo_s <= 30s"],
     )
     of_age, of_rpo = (observed_behind(each, evidence.run) for each in evidence.verdict.findings)
-    assert "during the site_partition of lab" in of_age
-    assert of_rpo.endswith("the copy aged by 40s during the site_partition of lab")
+    assert "during the site_partition on lab" in of_age
+    assert of_rpo.endswith("the copy aged by 40s during the site_partition on lab")

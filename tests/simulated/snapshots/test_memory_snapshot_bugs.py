@@ -182,7 +182,7 @@ def delete_with_two_children(there: Site) -> None:
     ("planted", "scenario", "finding"),
     [
         (resumes_too_early, create, "which its memory has not"),
-        (stores_overwritten_pages, create, "is not complete"),
+        (stores_overwritten_pages, create, "is incomplete"),
         (waits_for_no_memory, create, "its memory is not complete"),
         (accepts_dropped_numbers, receive_a_late_request, "the VRM has none of that number"),
         (gives_up_restores, restart_the_vrm_during_a_restore, "is still restoring"),

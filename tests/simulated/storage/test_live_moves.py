@@ -118,7 +118,7 @@ def test_what_cannot_move_is_refused() -> None:
     with served() as (there, volumes):
         there.world.arrays["san-3"].fill("ds-3", 100.0)
         failed = there.end(volumes.ask("Migrate", volume=ONLY, datastore="ds-3"))
-        assert "stays on datastore ds-1: datastore ds-3 has 0" in failed.reason
+        assert "stayed on datastore ds-1: datastore ds-3 has 0" in failed.reason
         volumes.done("Create", name="both", size_bytes=GIB, shared=True)
         volumes.done("Attach", volume="both", vm="web")
         assert "another array while attached" in volumes.refusal(

@@ -112,7 +112,7 @@ def test_switchovers_and_a_takeover_are_followed() -> None:
         for name in (datacenter.arrays[0].name, VRM):
             before = console.present("nodes")[name]
             done = console.order("pair.switch", pair=name, active=before["active"])
-            assert done == f"{before['standby']} is active"
+            assert done == f"{before['standby']} is now active"
             with pytest.raises(Refused, match="is not the active node"):  # a repetition
                 console.order("pair.switch", pair=name, active=before["active"])
             console.wait(8)
@@ -147,6 +147,6 @@ def test_a_group_fails_over_from_a_site_without_power() -> None:
         with pytest.raises(Refused, match="rome is not the other site"):
             console.order("site.fail-over", group=GROUP, site="rome")
         done = console.order("site.fail-over", group=GROUP, site="lyon", force=True)
-        assert done == "lyon serves shop"
+        assert done == "lyon is now serving shop"
         console.wait(1)
         assert console.present("site_groups")[GROUP]["served_by"] == "lyon"

@@ -34,7 +34,7 @@ class Course:
 
     @property
     def short_notes(self) -> list[str]:
-        return [note.partition(" of ")[0] for note in self.notes]
+        return [note.partition(" on ")[0] for note in self.notes]
 
 
 def test_a_fault_that_is_left_out_never_begins() -> None:

@@ -239,8 +239,8 @@ _OF_MIRRORING = re.compile("mirror|replica|stretch|metro")
 _OF_REPLICATION = re.compile("replication|^a?sync(hronous)?$")
 _OF_ADMISSION = re.compile("failures|tolera|failover_(cap|lev|host)|spare|reserve|n_?(plus|\\+)")
 _ADMISSION = (
-    "to reserve failover capacity, set a cluster's admission, such as {policy: slots, "
-    "tolerated_hosts: 1} or {policy: percentage, cpu: 25%, memory: 25%}"
+    "to reserve capacity for a dead host's VMs, set the cluster's admission, such as "
+    "{policy: slots, tolerated_hosts: 1} or {policy: percentage, cpu: 25%, memory: 25%}"
 )
 
 #: A unit at the end of a key, as in ``memory_gb``. Ours are in the values.

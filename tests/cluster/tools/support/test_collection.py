@@ -284,7 +284,7 @@ def test_silent_parties_and_other_machines_are_named(run, collected, monkeypatch
         folder = collected()
     assert "vrm - did not respond within" in text(folder, "missing.md")
     assert "machine other-machine - it has the logs" in text(folder, "missing.md")
-    assert "cna-01: is not responding: no connection; it is on machine" in section(folder, "Now")
+    assert "cna-01: not responding (no connection); it is on machine" in section(folder, "Now")
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs a second address of loopback")
