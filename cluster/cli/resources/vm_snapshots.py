@@ -109,7 +109,7 @@ def list_snapshots(vm: Vm, datacenter: DatacenterName = None, json: Json = False
     rows = [snapshot for _, snapshot in tree]
     columns = [
         Column("SNAPSHOT", [f"{INDENT * depth}{row['name']}" for depth, row in tree]),
-        Column("VM", ["current" if row["current"] else "" for row in rows]),
+        Column("POSITION", ["current" if row["current"] else "" for row in rows]),
         Column("STATE", [row["state"] for row in rows]),
         Column("MEMORY", ["yes" if row["memory"] else "-" for row in rows], dispensable=1),
         Column("TAKEN AT", [format_duration(row["taken_s"]) for row in rows], right=True),

@@ -88,7 +88,7 @@ class SimulatedInjector:
         if fault.kind.spec.mechanism is FaultMechanism.GUEST:
             return health_of(fault, self.runner.guests.struck_by(fault), NO_WORKING_GUEST)
         struck = [target for target in fault.targets if self._is_struck(under_way, target)]
-        why = OLD_PORTS if fault.kind.spec.mechanism is FaultMechanism.PORT else "has no effect"
+        why = OLD_PORTS if fault.kind.spec.mechanism is FaultMechanism.PORT else "is not affected"
         health = health_of(fault, struck, NO_LINK if fault.kind.spec.of_links else why)
         if health.acting and (kept := under_way.kept):
             missed = tuple(dict.fromkeys((*health.missed, *kept)))

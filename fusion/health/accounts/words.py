@@ -14,7 +14,7 @@ from fusion.health.accounts.waits import Wait
 from fusion.units import format_duration
 
 NO_TIMER = "won't recover automatically; it needs a repair or an operator"
-NO_KNOWN_END = "not known to recover automatically"
+NO_KNOWN_END = "may not recover automatically"
 
 #: Names that a sentence lists; more are counted.
 MOST_NAMES = 3

@@ -92,7 +92,7 @@ def test_a_refusal_is_an_error(fusion: Fusion) -> None:
 
 def test_the_list_is_a_tree_with_states_and_sizes(fusion: Fusion) -> None:
     heading, *lines = fusion("vm", "snapshot", "list", "web").out.splitlines()
-    assert heading.split() == ["SNAPSHOT", "VM", "STATE", "MEMORY", "TAKEN", "AT", "SIZE"]
+    assert heading.split() == ["SNAPSHOT", "POSITION", "STATE", "MEMORY", "TAKEN", "AT", "SIZE"]
     assert [line[:10].rstrip() for line in lines] == ["old", "  new", "    next", "  other"]
     assert lines[0].split() == ["old", "ready", "-", "1m", "4", "KiB"]
     assert lines[1].split() == ["new", "deleting", "-", "1m30s", "-"]

@@ -69,7 +69,7 @@ def test_no_state_but_running_passes(state: VmState) -> None:
 
 def test_a_vm_of_a_silent_host_is_not_migrated() -> None:
     reason = failing(replace(a_vm(), state=VmState.UNKNOWN))["state"]
-    assert reason == "VM web-1 is on a host that is not reporting; wait until the host is back"
+    assert reason == "VM web-1 is on a host that is not responding; wait until the host is back"
 
 
 @pytest.mark.parametrize("state", [VmState.RUNNING, VmState.PAUSED])

@@ -70,11 +70,7 @@ class SnapshotRestores:
                 f"VM {vm.title} can't be restored: {vm.unserved}, along with its snapshots"
             )
         if not memory:
-            check_at_rest(
-                vm,
-                "stop it first, because everything it has written since the snapshot would be "
-                "undone",
-            )
+            check_at_rest(vm, "stop it first, because only its disks would be restored")
             return
         if vm.state not in _RESTORABLE:
             raise Refused(f"VM {vm.title} is {vm.state}; wait until it is running or stopped")

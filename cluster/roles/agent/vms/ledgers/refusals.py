@@ -94,7 +94,7 @@ class ArrayRefusals:
             return
         ledgers = self.memories.of_guest(copy.host, copy.vm)
         if not any(ledger.full for ledger in ledgers):
-            why = "its datastore has free space again"
+            why = "its datastore has free space"
             self.copies.unfreeze([copy], FreezeCause.SPACE, why)
 
 
