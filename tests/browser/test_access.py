@@ -61,7 +61,7 @@ def test_nothing_is_shown_without_a_token(page: Page, live: LiveDatacenter) -> N
 def test_another_name_of_this_machine_is_refused(page: Page, live: LiveDatacenter) -> None:
     page.expected += ["403", "Cross-Origin-Opener-Policy"]
     page.driver.get(live.url.replace("127.0.0.1", ELSEWHERE))
-    page.shows(f"not {ELSEWHERE}; add a name")
+    page.shows(f"localhost, not {ELSEWHERE}")
 
 
 @pytest.mark.parametrize("mode", ["cors", "no-cors"])

@@ -49,7 +49,7 @@ def test_a_vm_is_deleted_after_a_question(page: Page, live: LiveDatacenter) -> N
     page.expected.append("/orders")
     page.show("map")
     page.show("map?menu=vm:web-03")  # as somebody else sees it, who has it open
-    page.shows("VM web-03 not found", ".menu")
+    page.shows("VM 'web-03' not found", ".menu")
 
 
 def test_a_refusal_has_its_reason(page: Page, live: LiveDatacenter) -> None:
