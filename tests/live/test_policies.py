@@ -308,7 +308,7 @@ CROWDED = Scene([Host(cores=4), Host(cores=4), Host(cores=4)], [Vm(0, 1.5)] * 3)
 @pytest.mark.parametrize(
     ("agent", "why"),
     [
-        ("Moves", "1 move by the trained agent"),
+        ("Moves", "1 move chosen by the trained agent"),
         ("MovesNothing", "policy agents.py:MovesNothing did not respond within 1 s; planned wi"),
     ],
 )

@@ -342,7 +342,9 @@ def test_a_program_that_keeps_failing_after_a_reboot_is_not_ready():
 def test_a_program_that_fails_at_its_start_is_a_warning():
     skip_without_namespaces()
     broken = vm("app", "import missing", "h1", ready={"tcp": 80}, restart="never")
-    with pytest.warns(RuntimeWarning, match="app is not ready.*No module named 'missing'"):
+    with pytest.warns(
+        RuntimeWarning, match="app's program is not ready.*No module named 'missing'"
+    ):
         Datacenter.simulate(FILE | {"vms": [broken]}, run_programs=True).close()
 
 
