@@ -433,6 +433,6 @@ def test_bitbrains_rows_that_run_backwards(tmp_path: Path) -> None:
     folder = bitbrains(tmp_path, [[(1, 10.0), (1, 20.0)]])
     header, first, second = (folder / "1.csv").read_text().splitlines()
     (folder / "1.csv").write_text("\n".join([header, second, first]))
-    place = r"^t/1.csv, line 3, column 'Timestamp \[ms\]': the time goes"
+    place = r"^t/1.csv, line 3, column 'Timestamp \[ms\]': time goes"
     with pytest.raises(InvalidInput, match=place):
         found(folder)

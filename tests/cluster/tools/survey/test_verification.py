@@ -170,7 +170,7 @@ def test_both_figures_are_printed_and_written(fusion: Fusion, file: str, tmp_pat
     assert web["simulated_s"] == pytest.approx(web["forecast_of_drawn_s"], rel=0.1, abs=10.0)
     assert web["simulated_s"] > 0.0
     for text in (" ".join(done.out.split()), (out / "survey.html").read_text(encoding="utf-8")):
-        assert f"Forecast compared with 3 simulated years ( {found['failures']} failures" in text
+        assert f"Forecast compared with 3 simulated years ({found['failures']} failures" in text
         assert "too few failures to tell" in text
         assert "Possible, but did not occur" in text
 
