@@ -14,7 +14,7 @@ _MOST_NAMES = 5
 
 _SENTENCES = {
     UnknownKind.RACK: "rack unknown: {hosts} assumed to be in one rack",
-    UnknownKind.ARRAY: "array unknown, datastores assumed to share one: {names}",
+    UnknownKind.ARRAY: "array unknown, datastores assumed to be on one array: {names}",
     UnknownKind.TYPE: "datastore type unknown, assumed to survive host failures: {names}",
     UnknownKind.VSAN: "datastore type unknown, assumed to be a vSAN: {names}",
     UnknownKind.REPLICATION: "ZFS replication unknown, assumed to be off for VMs on {names}",
