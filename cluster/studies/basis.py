@@ -121,7 +121,7 @@ class Basis:
 
     def _on_memory(self) -> Iterator[str]:
         if self.counts_used_memory:
-            yield ("only used memory counts (memory_overcommit), and no VM exceeds its memory_used")
+            yield "used memory counts (memory_overcommit), and no VM exceeds its memory_used"
 
     def _on_power(self) -> Iterator[str]:
         if self.has_energy:
