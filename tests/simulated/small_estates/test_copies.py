@@ -172,6 +172,6 @@ def test_the_event_has_the_time_until_the_last_write(tmp_path, fault):
     datacenter = replicated("2m", platform="vsphere", clusters=[{"name": "main"}])
     run = simulate(tmp_path, datacenter, [fault | {"at": 110}], 220).run
     (event,) = (each for each in run.events if each.kind == "vm.failover.from-copy")
-    told_s = parse_duration(event.message.split()[-1])
+    told_s = parse_duration(event.message.removesuffix(" of writes").split()[-1])
     assert told_s == round(run.copy_restarts[0].age_s)
     assert told_s == pytest.approx(run.outcomes["rpo_s"], abs=4)

@@ -185,7 +185,7 @@ def test_a_survey_finds_that_replicated_vms_return_from_a_power_cut(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("keys", "words"), [({"replication": "59s"}, "1m"), ({"hosts": "h1"}, "one")]
+    ("keys", "words"), [({"replication": "59s"}, "1m"), ({"hosts": "h1"}, "a single host")]
 )
 def test_mistakes(tmp_path, keys, words):
     datacenter = replicated()

@@ -57,7 +57,7 @@ def test_a_launch_does_not_wait_for_volumes_that_are_not_served(tmp_path, condit
     with pooled(3, **ONE_COPY) as dc:
         dc.fault("disk_loss" if condition == "lost" else "host_crash", "h3")
         dc.run(15)
-        assert any(f"with {condition} volumes" in it for it in present_of(dc).settled_notes)
+        assert any(f"because of {condition} volumes" in it for it in present_of(dc).settled_notes)
         file = export(dc, tmp_path / "now.json")
     with Datacenter.simulate(file) as dc:
         dc.run(5)
