@@ -90,7 +90,7 @@ class Balancing(Entry):
     """`automatic` applies recommendations, `manual` leaves them to an operator, and `off` doesn't
     make any."""
     criterion: Literal["cpu", "memory", "both", "configured"] = "cpu"
-    """What to balance: measured `cpu` or `memory` usage, `both`, or the `configured` vCPUs and
+    """Load to balance: measured `cpu` or `memory` usage, `both`, or the `configured` vCPUs and
     memory."""
     aggressiveness: Levels = _BALANCING.levels
     """Migration threshold: 0 (off), 1 (only enforces rules), 3, 5, 7 or 9. It can vary by the hour
@@ -114,7 +114,7 @@ class PowerManagement(Entry):
     """`automatic` applies recommendations, `manual` leaves them to an operator, and `off` doesn't
     make any."""
     aggressiveness: Levels = _BALANCING.levels
-    """How readily hosts are powered off. Takes the same values as `aggressiveness` under `drs`.
+    """Readiness to power hosts off. Takes the same values as `aggressiveness` under `drs`.
     Default: `5`."""
     least_hosts: Annotated[Whole, Limits(1, 100_000)] = PowerSettings().least_hosts
     """Number of hosts that always stay on."""

@@ -27,7 +27,7 @@ class DiskLoad(Entry):
     reads: Proportion = 0.5
     """Share of the operations and bytes that are reads."""
     follows: Literal["nothing", "cpu"] = "nothing"
-    """If set to `cpu`, `iops` and `rate` apply at full CPU load and scale down with the load."""
+    """Use `cpu` to apply `iops` and `rate` at full CPU load and scale them down with it."""
     boot_iops: _Operations = 0.0
     """I/O operations per second while the guest is booting."""
     boot_reads: Proportion = BOOT_READ_SHARE

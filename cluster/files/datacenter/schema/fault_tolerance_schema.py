@@ -15,7 +15,7 @@ class FaultTolerance(Entry):
     interval: Duration = _DEFAULT.interval_s
     """Time between checkpoints."""
     timeout: Duration = _DEFAULT.timeout_s
-    """How long the primary can be unresponsive before the standby takes over. Must be at least two
+    """Time the primary can be unresponsive before the standby takes over. Must be at least two
     intervals."""
 
 

@@ -31,4 +31,4 @@ class GuestCluster(Entry):
     """With `failover`, one member is active and the others stand by. With `together`, all members
     write."""
     takeover: Duration = DEFAULT_TAKEOVER_S
-    """How long a member's heartbeat can be overdue before the others act. Must be at least 1s."""
+    """Time a member's heartbeat can be overdue before the others act. Must be at least 1s."""

@@ -36,12 +36,12 @@ Times = Annotated[tuple[int, ...], Parsed(_times, Annotated[list[str | int], Bef
 
 class Hibernation(Entry):
     at: Times = ()
-    """When the VMs hibernate: every day (`20:00`), on one day (`sat 9:00`) or on several (`mon-fri
+    """Hibernation times: every day (`20:00`), on one day (`sat 9:00`) or on several (`mon-fri
     20:00`). Can also be a list of times."""
     wake_at: Times = ()
-    """When the VMs wake up, in the same format."""
+    """Wake-up times, in the same format."""
     idle: DurationOrZero = 0.0
-    """How long a VM must be idle before it hibernates, at least 1m. Default: never."""
+    """Idle time before a VM hibernates, at least 1m. Default: never."""
     idle_load: PercentAboveZero = NO_PLAN.idle_percent
     """A VM counts as idle below this load."""
     wake_on_request: Annotated[Literal["no", "yes", "always"], Before(_on_request, bool)] = "no"

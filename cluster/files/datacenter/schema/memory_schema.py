@@ -59,7 +59,7 @@ class MemoryOvercommit(Entry):
     """A higher ratio that applies only to failovers. Reservations must still fit. Default: the same
     as for any other start."""
     counts: Literal["configured", "used"] = "configured"
-    """How much of a VM's memory counts against its host. `used` counts its `memory_used`, but no
+    """Part of a VM's memory that counts against its host. `used` counts its `memory_used`, but no
     less than its reservation; a VM without that key counts in full. Both ratios apply to this
     amount."""
 

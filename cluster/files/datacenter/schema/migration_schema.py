@@ -161,7 +161,7 @@ class Migration(Entry):
     sent_limit: Annotated[Number, Limits(1, 1000)] = _SETTINGS.sent_share
     """`no_convergence` also applies once this multiple of the VM's memory has been sent."""
     no_convergence: Literal["auto-converge", "stop-and-copy", "give-up"] = "auto-converge"
-    """What to do when pages are written faster than they can be sent. `auto-converge` gradually
+    """Action when pages are written faster than they can be sent. `auto-converge` gradually
     throttles the guest, `stop-and-copy` pauses it for as long as needed, and `give-up` leaves it on
     its host."""
     skip_hot: bool = _SETTINGS.skip_hot
@@ -170,7 +170,7 @@ class Migration(Entry):
     """Maximum payload rate for a single migration, even while the guest is paused. Other migrations
     can use the rest of the link. Default: no limit."""
     overhead: DurationOrZero = _SETTINGS.overhead_s
-    """How long a migration holds its slots before it starts copying. The guest keeps running."""
+    """Time a migration holds its slots before it starts copying. The guest keeps running."""
     rate: MigrationRate | None = None
     """An adaptive transfer rate."""
     per_host: Annotated[Whole, Limits(1, 1000)] = _SETTINGS.per_host

@@ -190,7 +190,7 @@ class Mirror(Entry):
     sources: Annotated[list[NameInAnyScript], Before(words), Limits(1)]
     """Ports or VMs whose traffic is copied."""
     to: Annotated[MirrorTarget, Before(_target, str | int)]
-    """Where to send the copies: a port, a VLAN or an address."""
+    """Destination of the copies: a port, a VLAN or an address."""
     directions: Annotated[list[Literal["in", "out"]], Before(lower_words), Limits(1)] = [
         "in",
         "out",
@@ -206,7 +206,7 @@ class FirewallRule(Entry):
     peers: Texts = []
     """Host and array names or patterns, or `vrm`, `arbiter` or `gateway`. Default: all."""
     action: Action = "refuse"
-    """What to do with a connection that matches the rule."""
+    """Action for a connection that matches the rule."""
 
 
 class Firewall(Entry):
@@ -243,7 +243,7 @@ class SecurityRule(Entry):
     """The other end: a security group, or an IPv4 address or network such as `10.0.0.0/8`. Default:
     all."""
     action: Action = "allow"
-    """What to do with a connection that matches the rule."""
+    """Action for a connection that matches the rule."""
 
 
 class SecurityGroup(Entry):

@@ -28,7 +28,7 @@ def _time_slice(duration_s: float) -> float:
 
 class Scheduler(Entry):
     time_slice: Annotated[Duration, After(_time_slice)] = spec.TIME_SLICE_S
-    """How long a vCPU runs before another one gets its turn, from 1ms to 1s."""
+    """Time a vCPU runs before another one gets its turn, from 1ms to 1s."""
     cache_loss: Proportion = spec.CACHE_LOSS
     """Extra memory access time for a vCPU that moves between CPUs and loses its caches."""
 
