@@ -11,12 +11,12 @@ from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import waits_pb2 as pb
 from cluster.rpc.v1.vrm_pb2 import States
 from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.released_steps import ReleasedSteps
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 
-_CAUSES = {cause.value: cause for cause in Cause}
+_CAUSES = {cause.value: cause for cause in WaitCause}
 
 
 def wait_to_message(number: int, wait: Wait) -> pb.Wait:
@@ -42,7 +42,7 @@ def wait_to_message(number: int, wait: Wait) -> pb.Wait:
 def wait_from_message(message: pb.Wait) -> Wait:
     return Wait(
         vm=message.vm,
-        cause=_CAUSES.get(message.cause, Cause.NO_ANSWER),  # a newer VRM may have more
+        cause=_CAUSES.get(message.cause, WaitCause.NO_ANSWER),  # a newer VRM may have more
         subject=message.subject,
         from_s=message.from_s,
         to_s=message.to_s if message.HasField("to_s") else math.inf,
@@ -65,7 +65,7 @@ def _step_to_message(step: Step) -> pb.WaitStep:
 
 def _step_from_message(message: pb.WaitStep) -> Step:
     return Step(
-        cause=_CAUSES.get(message.cause, Cause.NO_ANSWER),
+        cause=_CAUSES.get(message.cause, WaitCause.NO_ANSWER),
         subject=message.subject,
         lasts_s=message.lasts_s,
         until_s=message.until_s if message.HasField("until_s") else -math.inf,
@@ -96,7 +96,7 @@ def _with_absence(waits: Iterable[Wait], since_s: float, now_s: float) -> list[W
     for wait in waits:
         timer_s = min(wait.due_s, now_s) if wait.has_timer else -math.inf
         ended.append(wait.ended(max(since_s, timer_s)) if wait.is_open else wait)
-    return [*ended, Wait("", Cause.VRM_DOWN, "", since_s)]
+    return [*ended, Wait("", WaitCause.VRM_DOWN, "", since_s)]
 
 
 class WaitReader:

@@ -17,7 +17,7 @@ from cluster.studies.replacement import Replacement, replacements
 from fusion.availability.timers import timers_of
 from fusion.base.shared_reasons import SharedReason, grouped
 from fusion.errors import InvalidInput
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates.words import reason_for
 from fusion.policy.host_vms import workloads_only
 from fusion.policy.launch import Launch, place_launch
@@ -198,7 +198,7 @@ def _is_doubted(loss: Loss, room: MeasuredRoom) -> bool:
 
 def _scope(lost: Sequence[LostPart], losses: Sequence[Loss], datacenter: Datacenter) -> Scope:
     hosts = {datacenter.hosts[row].name for part in lost for row in part.hosts}
-    no_room = (reason_for(Cause.NO_ROOM), DRS_MAY_HELP)
+    no_room = (reason_for(WaitCause.NO_ROOM), DRS_MAY_HELP)
     vms = {vm for loss in losses for vm, why in loss.staying_down.items() if why in no_room}
     overfilled = {host for loss in losses for host in loss.overfilled}
     return Scope(

@@ -7,12 +7,12 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from fusion.base.shared_reasons import SharedReason
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates.words import reason_for
 from fusion.studies.pool_losses import PoolLoss
 
 #: Reason for a VM that has no room as the VMs are placed, in a cluster with automatic DRS.
-DRS_MAY_HELP = f"{reason_for(Cause.NO_ROOM)}; DRS may free up capacity"
+DRS_MAY_HELP = f"{reason_for(WaitCause.NO_ROOM)}; DRS may free up capacity"
 
 
 class Lack(StrEnum):

@@ -19,7 +19,7 @@ import numpy as np
 from fusion.arrays import Floats, Ints, places
 from fusion.base.reasons import ObstacleKind, is_lack_of_room, obstacle_of
 from fusion.base.shared_reasons import grouped
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates.words import reason_for
 from fusion.policy.availability.failover_room import all_turns
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
@@ -216,7 +216,7 @@ class Losses:
             resets = ", and the watchdog resets the hosts that have HA VMs" if reset else ""
             advice = more_votes(self._datacenter, cluster, missing)
             text, down = f"cluster {cluster} loses quorum{resets}; {advice}", reset.union(lost)
-            cause = _Down(text, reason_for(Cause.NO_QUORUM, f"cluster {cluster}"), Lack.QUORUM)
+            cause = _Down(text, reason_for(WaitCause.NO_QUORUM, f"cluster {cluster}"), Lack.QUORUM)
             why |= {vm.name: cause for vm in vms if row_of[vm.name] in down}
         return why
 
@@ -229,7 +229,9 @@ class Losses:
             return {}
         without = " and ".join(own or named)
         text = f"management is down without {without}; add a VM that runs elsewhere to vrm.vms"
-        return {vm.name: _Down(text, reason_for(Cause.MANAGEMENT), Lack.MANAGEMENT) for vm in vms}
+        return {
+            vm.name: _Down(text, reason_for(WaitCause.MANAGEMENT), Lack.MANAGEMENT) for vm in vms
+        }
 
     def _is_protected(self, vm: VmSpec) -> bool:
         return vm.name not in self._left_off
@@ -238,7 +240,7 @@ class Losses:
     def _left_off(self) -> dict[str, str]:
         """VMs that HA does not restart, with the reasons."""
         found = {vm.name: why_no_ha(vm, self._clusters[vm.cluster]) for vm in self._running}
-        return {vm: reason_for(Cause.HA_OFF, key=why.key) for vm, why in found.items() if why}
+        return {vm: reason_for(WaitCause.HA_OFF, key=why.key) for vm, why in found.items() if why}
 
     def _without_ha(self, vms: Collection[str]) -> dict[str, str]:
         return {vm: self._left_off[vm] for vm in sorted(vms) if vm in self._left_off}
@@ -335,7 +337,7 @@ def _in_full(down: Mapping[str, _Down]) -> dict[str, str]:
 
 
 def _without_storage(why: str, place: str) -> _Down:
-    return _Down(why, reason_for(Cause.NO_STORAGE, place), Lack.STORAGE)
+    return _Down(why, reason_for(WaitCause.NO_STORAGE, place), Lack.STORAGE)
 
 
 def _not_restarted(
@@ -343,16 +345,16 @@ def _not_restarted(
 ) -> _Down:
     """Return the cause for a VM that gets no host in its ``turn``, perhaps after a ``refusal``."""
     if refusal:
-        return _Down(refusal, reason_for(Cause.NO_ROOM), Lack.COPY)
+        return _Down(refusal, reason_for(WaitCause.NO_ROOM), Lack.COPY)
     if now.has_lost_all_hosts(cluster.name):
-        return _Down(turn.why, reason_for(Cause.HOST_DOWN), Lack.HOST)
+        return _Down(turn.why, reason_for(WaitCause.HOST_DOWN), Lack.HOST)
     if is_lack_of_room(turn.why) and now.could_make_room(cluster, turn.waiting):
         return _Down(turn.why, DRS_MAY_HELP, Lack.HOST)
     return _without_host(vm, turn.why)
 
 
 def _without_host(vm: VmSpec, why: str) -> _Down:
-    reason = reason_for(Cause.NO_ROOM if is_lack_of_room(why) else Cause.NO_HOST)
+    reason = reason_for(WaitCause.NO_ROOM if is_lack_of_room(why) else WaitCause.NO_HOST)
     if vm.pinned_to:
         return _Down(why, reason, Lack.PINNED_HOST)
     return _Down(why, reason, Lack.RULE if obstacle_of(why) == ObstacleKind.RULE else Lack.HOST)

@@ -9,7 +9,7 @@ from math import inf
 from typing import NamedTuple
 
 from fusion.base.reasons import Reason
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates.fates import Until
 from fusion.health.vm_fates.words import reason_for, with_end
 from fusion.policy.planned_pools import add_shared_volumes, pools_at_launch
@@ -180,8 +180,8 @@ class _Trials:
 
     def _reason(self, lasts_s: float) -> str:
         if self.is_local:
-            return reason_for(Cause.HOST_DOWN)
-        reason = reason_for(Cause.POOL_BLOCKED, self._name)
+            return reason_for(WaitCause.HOST_DOWN)
+        reason = reason_for(WaitCause.POOL_BLOCKED, self._name)
         return with_end(reason, Until.REBUILD if lasts_s < inf else None)
 
     def _why(self, cause: str, lasts_s: float) -> str:

@@ -25,7 +25,7 @@ from cluster.tools.survey.analysis.services import services_of
 from cluster.tools.survey.costs.rates import HOUR_S, YEAR_S
 from cluster.tools.survey.simulation.trials import trials
 from cluster.tools.survey.survey import Survey
-from cluster.tools.survey.yearly.causes import Cause, causes_of
+from cluster.tools.survey.yearly.causes import DowntimeCause, causes_of
 from cluster.tools.survey.yearly.moves import shifts_of
 from cluster.tools.survey.yearly.year import lost_within
 from fusion.availability.services.clients import with_service_clients
@@ -72,7 +72,7 @@ def simulated(datacenter: Datacenter, hours: int, jobs: int) -> Iterator[Hour]:
         yield from Campaign(loaded.with_seed, seeds, jobs, hour, failed, copies=True).outcomes()
 
 
-def forecast(datacenter: Datacenter, source: str, jobs: int) -> list[Cause]:
+def forecast(datacenter: Datacenter, source: str, jobs: int) -> list[DowntimeCause]:
     """Return the causes of downtime, as a survey of single failures finds them."""
     with trials(datacenter, source, jobs) as run:
         survey = Survey(run)

@@ -13,7 +13,7 @@ from cluster.api.errors import Closed
 from cluster.api.served.pacer import STEP_S, Pacer
 from cluster.api.worlds.simulation import Simulation
 from cluster.live.timing.calendar import MarkWriter
-from cluster.live.timing.page import Cause, Grant, Report, TimePage
+from cluster.live.timing.page import Grant, PauseCause, Report, TimePage
 from cluster.rpc.errors import details_of, status_of
 from cluster.rpc.v1 import time_pb2 as pb
 from cluster.runtime import wall_clock
@@ -83,7 +83,11 @@ def publish_time(simulation: Simulation, pacer: Pacer, page: TimePage) -> None:
     def write_all() -> None:
         status = pacer.status()
         cause = (
-            Cause.PAUSED if status.paused else Cause.DISK if status.waits_for_disk else Cause.NONE
+            PauseCause.PAUSED
+            if status.paused
+            else PauseCause.DISK
+            if status.waits_for_disk
+            else PauseCause.NONE
         )
         write_instant()
         page.paused, page.speed = status.paused, status.speed

@@ -10,7 +10,7 @@ from cluster.cli.terminal.tables import vm_phrase
 from cluster.cli.terminal.text import paragraph
 from cluster.rpc.pools import condition_phrase, reason_of
 from cluster.rpc.v1 import vrm_pb2
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.open_outages import OpenOutage, open_outages
 from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.accounts.words import format_span
@@ -49,7 +49,9 @@ def problem_lines(health: Health, accounts: Accounts, status: vrm_pb2.Status) ->
         elif problem.topic in (Topic.OTHER, Topic.MANAGEMENT):
             yield problem.text
     shown = (wait for each in outages for wait in each.last_to_return.awaited)
-    blocked = {it.subject for it in shown if it.cause is Cause.POOL_BLOCKED and not it.has_timer}
+    blocked = {
+        it.subject for it in shown if it.cause is WaitCause.POOL_BLOCKED and not it.has_timer
+    }
     for pool in status.troubled_pools:
         if pool.datastore not in blocked or pool.lost_volumes:
             condition = condition_phrase(pool.condition, pool.rebuild, pool.rebuild_progress)

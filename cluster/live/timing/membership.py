@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from cluster.live.timing.members import MemberKind
-from cluster.live.timing.page import Cause
+from cluster.live.timing.page import PauseCause
 
 if TYPE_CHECKING:
     from cluster.live.timing.shared_clock import SharedClock
@@ -80,7 +80,7 @@ class StartMembership:
             self._slot = None
 
     def _renew(self) -> None:
-        if self._clock.page.report.cause == Cause.DISK:
+        if self._clock.page.report.cause == PauseCause.DISK:
             self._earlier = self._namesakes()  # they fail, and are started again
         if self._slot is None or self._namesakes() - self._earlier:
             self.leave()  # the process may need time to pass before it serves

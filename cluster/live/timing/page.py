@@ -68,8 +68,8 @@ class Grant(NamedTuple):
         return self.passed_wall_s + min(wall_s, self.until_wall_s) - self.from_wall_s
 
 
-class Cause(IntEnum):
-    """Reason why time stands still."""
+class PauseCause(IntEnum):
+    """Reason why emulated time is paused."""
 
     NONE = 0
     PAUSED = 1  # by an operator
@@ -80,8 +80,8 @@ class Cause(IntEnum):
 
 
 #: Causes that only people end, and those that mean that the machine is too slow.
-LASTING = (Cause.PAUSED, Cause.DISK)
-OF_THE_MACHINE = (Cause.BEHIND, Cause.STALLED)
+LASTING = (PauseCause.PAUSED, PauseCause.DISK)
+OF_THE_MACHINE = (PauseCause.BEHIND, PauseCause.STALLED)
 
 #: A keeper that is later than this has stalled; otherwise the machine is only behind.
 STALL_S = 1.0
@@ -99,7 +99,7 @@ class Report(NamedTuple):
     wall_s: float
     unix_s: float
     now_s: float
-    cause: float = Cause.NONE
+    cause: float = PauseCause.NONE
     slowest: float = -1  # slot of the member that time waits for
     share: float = 1.0
     paused_s: float = 0.0
@@ -108,13 +108,13 @@ class Report(NamedTuple):
     behind_s: float = 0.0
     stalled_s: float = 0.0
 
-    def cause_at(self, wall_s: float) -> Cause:
+    def cause_at(self, wall_s: float) -> PauseCause:
         """Return why time has stood still since this turn, if it has."""
         if self.cause not in LASTING and wall_s - self.wall_s > STALL_S:
-            return Cause.STALLED
-        return Cause(int(self.cause)) or Cause.BEHIND
+            return PauseCause.STALLED
+        return PauseCause(int(self.cause)) or PauseCause.BEHIND
 
-    def with_standstill(self, cause: Cause, still_s: float) -> Report:
+    def with_standstill(self, cause: PauseCause, still_s: float) -> Report:
         """Return the report with further wall time in which time has stood still."""
         field = f"{cause.name.lower()}_s"
         return self._replace(**{field: getattr(self, field) + still_s})
@@ -203,7 +203,7 @@ class TimePage:
         first._map(folder / _PAGE)
         wall_s = wall_clock.monotonic()
         first.grant = Grant(wall_s, from_s, speed, from_s, 0.1 * speed)
-        first.report = Report(wall_s, wall_clock.unix(), from_s, Cause.STARTING)
+        first.report = Report(wall_s, wall_clock.unix(), from_s, PauseCause.STARTING)
         first.speed = speed
         return _with_origin(run, 0.0)
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.live.timing.clock import LiveClock
-from cluster.live.timing.page import OF_THE_MACHINE, RECENT_S, STALL_S, Cause
+from cluster.live.timing.page import OF_THE_MACHINE, RECENT_S, STALL_S, PauseCause
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.runtime import wall_clock
 from fusion.base.time_status import TimeStatus
@@ -39,15 +39,15 @@ def status_of(clock: LiveClock) -> TimeStatus:
         report = report.with_standstill(cause, still_s)
         if cause in OF_THE_MACHINE:
             share = max(0.0, share - still_s / RECENT_S)
-    paused = stands_still and (page.paused or cause is Cause.PAUSED)
-    waits_for_disk = cause is Cause.DISK
+    paused = stands_still and (page.paused or cause is PauseCause.PAUSED)
+    waits_for_disk = cause is PauseCause.DISK
     return TimeStatus(
         now_s=clock.now(),
         speed=page.speed,
         reached_speed=0.0 if paused or waits_for_disk else share * page.speed,
         paused=paused,
         waits_for_disk=waits_for_disk,
-        waits_for_start=cause is Cause.STARTING and wall_s > grant.until_wall_s + STALL_S,
+        waits_for_start=cause is PauseCause.STARTING and wall_s > grant.until_wall_s + STALL_S,
         waits_for=page.members.name(int(report.slowest)) if report.slowest >= 0 else "",
         folder=str(page.run),
         paused_s=report.paused_s,

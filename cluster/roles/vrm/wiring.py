@@ -16,7 +16,7 @@ from cluster.roles.vrm.assembly import interfaces, storage
 from cluster.roles.vrm.assembly.compute import ComputeParts
 from cluster.roles.vrm.assembly.scheduling import SchedulingParts
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.management import build as management
@@ -164,7 +164,7 @@ class Wiring:
         self._reports.handle_host_restart(host)
         self._compute.availability.storage.forget(host)
 
-    def _lost_in_migration(self, vm: Vm, cause: Cause, last_seen_s: float) -> None:
+    def _lost_in_migration(self, vm: Vm, cause: FailoverCause, last_seen_s: float) -> None:
         if vm.pair is not None:
             self._scheduling.pairs.keeper.host_lost(vm, cause, last_seen_s)
         elif image_task(vm) is not None:

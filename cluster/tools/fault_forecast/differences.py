@@ -9,13 +9,13 @@ from cluster.tools.fault_forecast.attempt import Effects
 from cluster.tools.fault_forecast.present import Present
 from fusion.availability.services.spec import vms_of, with_needed
 from fusion.base.names import format_names
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import expected_return_s
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
 
 #: Waits in which no start is pending: the VM is off on purpose, or its guest is still working.
-_WITHOUT_START = (Cause.ORDER, Cause.NO_NETWORK, Cause.ISOLATED)
+_WITHOUT_START = (WaitCause.ORDER, WaitCause.NO_NETWORK, WaitCause.ISOLATED)
 
 #: Limit of the VMs that one note names.
 _NAMED = 20

@@ -19,7 +19,7 @@ from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, R
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.faults.reach import reach
 from fusion.chaos.faults.schedule import Fault
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_wait
@@ -186,11 +186,11 @@ def with_volumes(
         effect = known.get(vm, VmEffect(vm, planned.initial_host))
         already = effect.already or was is Condition.BLOCKED
         if vm in lost and was is not Condition.LOST:
-            loss = Wait(vm, Cause.VOLUME_LOST, vm, 0.0, detail=f"on {lost[vm]}")
+            loss = Wait(vm, WaitCause.VOLUME_LOST, vm, 0.0, detail=f"on {lost[vm]}")
             silent_s = effect.silent_s and math.inf
             yield VmEffect(vm, effect.host, "", None, silent_s, (loss,), already, data_lost=True)
         elif vm in blocked and is_missed and effect.runs_after_s is None:
-            waits = effect.waits or (Wait(vm, Cause.POOL_BLOCKED, blocked[vm], 0.0),)
+            waits = effect.waits or (Wait(vm, WaitCause.POOL_BLOCKED, blocked[vm], 0.0),)
             yield replace(effect, waits=waits, already=already)
         elif vm in known:
             yield replace(effect, already=already)
@@ -209,7 +209,9 @@ def side_effects(
         yield "; ".join((text, *(more_votes(now, it, lost) for it in without_quorum(now, lost))))
     if run.overfilled:
         yield overfilling(run.overfilled)
-    stalls = (it for it in run.waits if it.cause is Cause.POOL_STALL and it.to_s > course.began_s)
+    stalls = (
+        it for it in run.waits if it.cause is WaitCause.POOL_STALL and it.to_s > course.began_s
+    )
     yield from dict.fromkeys(map(format_wait, stalls))
     alarms = (each for each in since if each.kind in _ALARMS and each.severity == "error")
     yield from dict.fromkeys(alarm.message for alarm in alarms)
@@ -219,11 +221,11 @@ def side_effects(
 
 def _blocks_after_healing(run: Run, course: FaultInstants) -> Iterator[str]:
     """Yield sentences on the VMs that the end of the fault leaves blocked, as on empty disks."""
-    boots = (wait for wait in run.waits if wait.cause is Cause.HOST_BOOT)
+    boots = (wait for wait in run.waits if wait.cause is WaitCause.HOST_BOOT)
     hosts_back_s = [wait.to_s for wait in boots if not wait.is_open]
     hosts_back_s += (span.to_s for span in run.states if span.state == HostState.BOOTING)
     back_s = max((course.healed_s, *hosts_back_s)) + _JOINED_S
-    blocks = (it for it in run.waits if it.cause is Cause.POOL_BLOCKED and it.to_s > back_s)
+    blocks = (it for it in run.waits if it.cause is WaitCause.POOL_BLOCKED and it.to_s > back_s)
     ends_s = {wait.vm: course.last_of(wait.to_s) for wait in blocks}
     if vms := sorted(vm for vm, at_s in ends_s.items() if at_s < math.inf):
         last = format_duration(round(max(ends_s[vm] for vm in vms) - course.began_s))

@@ -9,7 +9,7 @@ from cluster.api.operations.present_state import HOST_SHUTDOWNS, Reading
 from cluster.tools.chaos.file.commands import with_command
 from fusion.chaos.experiment.spec import ExperimentStep, Selector
 from fusion.chaos.faults.kinds import PartyRole
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,7 +31,7 @@ class EarlierOrder:
 def host_shutdowns(reading: Reading, down: Collection[str]) -> Iterator[EarlierOrder]:
     """Yield the orders that are shutting hosts down now, with VMs that will come back."""
     returning = {
-        it.vm for it in reading.waits if it.is_open and it.cause is Cause.ORDER and it.then
+        it.vm for it in reading.waits if it.is_open and it.cause is WaitCause.ORDER and it.then
     }
     hosts = {vm.host or vm.last_host for vm in reading.status.vms if vm.spec.name in returning}
     for task in reading.host_shutdowns:

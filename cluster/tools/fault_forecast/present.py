@@ -26,7 +26,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.ends import VRM, with_added_hosts
 from fusion.chaos.splits.lanes import MANAGEMENT
 from fusion.chaos.splits.reachability import Reachability
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
@@ -311,7 +311,7 @@ def _array_crashes_before_boots(
 def _silent_for_s(array: str, booted_s: float, reading: Reading) -> float:
     """Return for how long VMs have been waiting for an array that boots."""
     now_s = reading.status.now_s
-    waits = (it for it in reading.waits if it.cause is Cause.NO_STORAGE and it.subject == array)
+    waits = (it for it in reading.waits if it.cause is WaitCause.NO_STORAGE and it.subject == array)
     return max((now_s - it.from_s for it in waits if it.to_s >= now_s - booted_s), default=0.0)
 
 

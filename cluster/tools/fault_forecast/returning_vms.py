@@ -7,12 +7,12 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from cluster.api.operations.present_state import Reading
-from cluster.roles.vrm.inventory.failover_log import Cause as FailoverCause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.rpc.enumerations import VM_STATE_OF
 from cluster.rpc.v1 import vrm_pb2
 from cluster.tools.fault_forecast.vm_changes import AwaitHa, AwaitHost, Boot, Halt, Pause, VmChange
 from fusion.availability.guest_record.entries import DownCause
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.guest_waits import boot_under_way_s
 from fusion.health.accounts.waits import Wait
 from fusion.spec import Datacenter
@@ -27,7 +27,13 @@ _PAUSED = (VmState.PAUSING, VmState.PAUSED)
 _STOPPED = (VmState.STOPPING, VmState.STOPPED, VmState.HIBERNATING, VmState.HIBERNATED)
 
 #: Waits that end with the return of the VM's host.
-_FOR_ITS_HOST = (Cause.HOST_BOOT, Cause.HOST_DOWN, Cause.HA_OFF, Cause.NO_QUORUM, Cause.ORDER)
+_FOR_ITS_HOST = (
+    WaitCause.HOST_BOOT,
+    WaitCause.HOST_DOWN,
+    WaitCause.HA_OFF,
+    WaitCause.NO_QUORUM,
+    WaitCause.ORDER,
+)
 
 
 class HeldGuest(NamedTuple):
@@ -75,7 +81,7 @@ class ReturningVms:
         """Yield the guests that have timed out, wait for needs, or have given up that wait."""
         for vm in self._reading.status.vms:
             if vm.guest_fault and not GuestFault(vm.guest_fault).is_monitored:
-                needs = self._open_wait(vm, Cause.BOOT_NEEDS)
+                needs = self._open_wait(vm, WaitCause.BOOT_NEEDS)
                 age_s = self._now_s - needs.from_s if needs else 0.0
                 yield HeldGuest(vm.spec.name, GuestFault(vm.guest_fault), age_s)
 
@@ -101,7 +107,9 @@ class ReturningVms:
         if vm.host not in self._down or VM_STATE_OF[vm.state] is not VmState.STARTING:
             return False
         host = next(it for it in self._reading.status.hosts if it.spec.name == vm.host)
-        delays = (it for it in self._waits.get(vm.spec.name, ()) if it.cause is Cause.START_DELAY)
+        delays = (
+            it for it in self._waits.get(vm.spec.name, ()) if it.cause is WaitCause.START_DELAY
+        )
         follows_plan = vm.failing_over or any(it.to_s > host.last_report_s for it in delays)
         return began_s > host.last_report_s and not follows_plan
 
@@ -112,9 +120,11 @@ class ReturningVms:
             return
         age_s, fenced_s = _JUST_NOW_S, failover.fenced_s
         if fenced_s < 0:
-            fencing = self._open_wait(vm, Cause.FENCING)
+            fencing = self._open_wait(vm, WaitCause.FENCING)
             fenced_s = fencing.due_s if fencing else self._now_s
-        of_array = self._open_wait(vm, Cause.ARRAY_BOOT) or self._open_wait(vm, Cause.NO_STORAGE)
+        of_array = self._open_wait(vm, WaitCause.ARRAY_BOOT) or self._open_wait(
+            vm, WaitCause.NO_STORAGE
+        )
         if of_array is not None:  # the time for which HA tries has begun
             noticed_s = max(failover.detected_s, of_array.from_s + 2 * self._running.renewal_s)
             age_s = max(self._now_s - noticed_s, age_s)
@@ -127,7 +137,7 @@ class ReturningVms:
         name = vm.spec.name
         if vm.awaits_host and any(self._open_wait(vm, cause) for cause in _FOR_ITS_HOST):
             return  # a launch leaves it off until its host is in use
-        if vm.last_host not in self._down and self._open_wait(vm, Cause.ORDER):
+        if vm.last_host not in self._down and self._open_wait(vm, WaitCause.ORDER):
             return  # its host is still shutting down, which an order repeats
         is_lost = not self._is_shut_down(vm)
         yield Halt(name, is_with_host=not is_lost)
@@ -140,8 +150,8 @@ class ReturningVms:
     def _is_shut_down(self, vm: vrm_pb2.Vm) -> bool:
         """Return whether the last stop of ``vm`` was a shutdown with its host."""
         waits = self._waits.get(vm.spec.name, ())
-        orders_s = [wait.from_s for wait in waits if wait.cause is Cause.ORDER and wait.then]
-        boots_s = [wait.from_s for wait in waits if wait.cause is Cause.GUEST_BOOT]
+        orders_s = [wait.from_s for wait in waits if wait.cause is WaitCause.ORDER and wait.then]
+        boots_s = [wait.from_s for wait in waits if wait.cause is WaitCause.GUEST_BOOT]
         return max(orders_s, default=-math.inf) > max(boots_s, default=-math.inf)
 
     def _returned_s(self, vm: vrm_pb2.Vm) -> float:
@@ -185,5 +195,5 @@ class ReturningVms:
     def _open_waits(self, vm: vrm_pb2.Vm) -> list[Wait]:
         return [wait for wait in self._waits.get(vm.spec.name, ()) if wait.is_open]
 
-    def _open_wait(self, vm: vrm_pb2.Vm, cause: Cause) -> Wait | None:
+    def _open_wait(self, vm: vrm_pb2.Vm, cause: WaitCause) -> Wait | None:
         return next((wait for wait in self._open_waits(vm) if wait.cause is cause), None)

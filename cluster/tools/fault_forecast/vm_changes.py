@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
 from cluster.roles.vrm.vms.autostart import Autostart
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
@@ -105,7 +105,7 @@ class AwaitHost(VmChange):
 class AwaitHa(VmChange):
     """Hands a halted VM to HA."""
 
-    cause: Cause = Cause.DEAD
+    cause: FailoverCause = FailoverCause.DEAD
     #: Time from the present to the end of its fencing; None if that has to wait for an array.
     fenced_in_s: float | None = None
 

@@ -19,7 +19,7 @@ from cluster.tools.remedies.changes import FileChange
 from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.availability.services.spec import ServiceGroup
 from fusion.base.names import some_of
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
 from fusion.policy.balancing.settings import Rule, RuleKind, Strength
@@ -119,7 +119,7 @@ def _spread(
 
 
 def protect_vms(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
-    if weakness.wait.cause in (Cause.FENCING, Cause.DETECTION):
+    if weakness.wait.cause in (WaitCause.FENCING, WaitCause.DETECTION):
         vms = [vm for vm in weakness.vms if vm.fault_tolerance is None]
         yield Edit("fault tolerance", in_vms(file, vms, "fault_tolerance", True))
 
@@ -128,7 +128,7 @@ def shorten_delay(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]
     cause = weakness.wait.cause
     step_s = 30.0 if weakness.allowed_s >= 120.0 else 5.0
     delay_s = _DELAY_SHARE * weakness.allowed_s // step_s * step_s
-    is_delay = cause in (Cause.STORAGE_DELAY, Cause.ISOLATION_DELAY)
+    is_delay = cause in (WaitCause.STORAGE_DELAY, WaitCause.ISOLATION_DELAY)
     if is_delay and delay_s >= weakness.datacenter.lease_s:  # no restart comes before its end
         key = cause.spec.key.removeprefix("clusters.")
         changes = in_clusters(file, weakness.clusters, key, format_span(delay_s))

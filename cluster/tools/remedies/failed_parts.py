@@ -14,7 +14,7 @@ from functools import cached_property
 from cluster.tools.remedies.fault_reach import FaultReach
 from cluster.tools.remedies.sorts import Reason, Sort, of_wiring
 from fusion.chaos.splits.ends import VRM
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.lost_votes import without_quorum
 from fusion.policy.availability.quorum import majority
@@ -36,18 +36,23 @@ _MAY_ADD_A_HOST = (Sort.COPIES, Sort.STALL, Sort.NO_HOST, Sort.LOCAL)
 
 #: Waits that a setting shortens, whichever hosts are left.
 _OF_OWN_TIMERS = (
-    Cause.TAKEOVER,
-    Cause.MEMBER_TAKEOVER,
-    Cause.ARRAY_TAKEOVER,
-    Cause.ARRAY_BOOT,
-    Cause.START_DELAY,
+    WaitCause.TAKEOVER,
+    WaitCause.MEMBER_TAKEOVER,
+    WaitCause.ARRAY_TAKEOVER,
+    WaitCause.ARRAY_BOOT,
+    WaitCause.START_DELAY,
 )
 
 _ON_NEW_HOST = "add a host with a second VM that can take over"
 
-_OF_STORAGE = (Cause.NO_STORAGE, Cause.STORAGE_DELAY, Cause.POOL_BLOCKED, Cause.POOL_STALL)
-_OF_ISOLATION = (Cause.ISOLATED, Cause.ISOLATION_DELAY)
-_OF_CUTS = (Cause.ISOLATED, Cause.NO_NETWORK)
+_OF_STORAGE = (
+    WaitCause.NO_STORAGE,
+    WaitCause.STORAGE_DELAY,
+    WaitCause.POOL_BLOCKED,
+    WaitCause.POOL_STALL,
+)
+_OF_ISOLATION = (WaitCause.ISOLATED, WaitCause.ISOLATION_DELAY)
+_OF_CUTS = (WaitCause.ISOLATED, WaitCause.NO_NETWORK)
 
 
 class FailedParts:
@@ -78,7 +83,7 @@ class FailedParts:
         if self.spared_hosts or is_specific or not self._hosts:
             return [reason]
         part = self._common_part()
-        is_by_order = not self._reach.kinds and reason.cause is not Cause.HOST_DOWN
+        is_by_order = not self._reach.kinds and reason.cause is not WaitCause.HOST_DOWN
         if is_by_order and part.sort is Sort.NONE_LEFT and reason.sort in _NEED_A_HOST:
             return [replace(reason, remedy=_ON_NEW_HOST)]
         is_unnamed_cut = reason.sort is Sort.OTHER and reason.cause in _OF_CUTS
@@ -98,7 +103,7 @@ class FailedParts:
         """The hosts that their watchdogs have reset, or would have with one of the VMs."""
         losses = self._reach.quorum
         phases = self._reach.outage.phases
-        waited_s = sum(it.to_s - it.from_s for it in phases if it.cause is Cause.NO_QUORUM)
+        waited_s = sum(it.to_s - it.from_s for it in phases if it.cause is WaitCause.NO_QUORUM)
         found = set(losses.reset)
         for cluster in self._clusters:
             if cluster.quorum is None:
@@ -121,7 +126,7 @@ class FailedParts:
             shared = ([it for it in vm.arrays if it not in local] for vm in self._vms)
             cut_off = [reach.without_storage(hosts, arrays) for arrays in shared]
             found[Sort.STORAGE_PATH] = set(hosts).intersection(*cut_off)
-        if is_isolated or Cause.NO_NETWORK in self._causes:
+        if is_isolated or WaitCause.NO_NETWORK in self._causes:
             found[Sort.USER_PATH] = reach.without_users(hosts)
         if is_isolated and reach.are_all_apart(hosts):
             found[Sort.NETWORK] = set(hosts)
@@ -160,7 +165,7 @@ class FailedParts:
         return of_wiring(self._reach.kinds) or Reason(sort, "")
 
     def _missing_witness(self, wait: Wait) -> Reason | None:
-        pair = {Cause.NO_STORAGE: wait.subject, Cause.VRM_DOWN: VRM}.get(wait.cause)
+        pair = {WaitCause.NO_STORAGE: wait.subject, WaitCause.VRM_DOWN: VRM}.get(wait.cause)
         return Reason(Sort.WITNESS, pair) if pair and self._reach.lacks_witness(pair) else None
 
     def _hosts_of(self, cluster: ClusterSpec) -> list[str]:

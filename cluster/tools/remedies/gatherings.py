@@ -11,11 +11,11 @@ from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.remedies.spreading import Spread, breaks, has_spare_vm
 from fusion.availability.services.spec import ServiceGroup
 from fusion.chaos.experiment.evidence import ObservedFault, Run
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.spec import Datacenter
 
 #: Waits that are shorter if fewer VMs of a group have to restart.
-_OF_CROWDS = (Cause.NO_ROOM, Cause.QUEUE)
+_OF_CROWDS = (WaitCause.NO_ROOM, WaitCause.QUEUE)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.guest_waits import STUN_KEY
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restart_plan import ha_restarts, vms_with_ha
@@ -82,50 +82,56 @@ class Reason:
     autostart: bool = False
     needs_ha: bool = False
     remedy: str = ""
-    cause: Cause = Cause.NO_ANSWER
+    cause: WaitCause = WaitCause.NO_ANSWER
     place: str = ""
 
 
 #: Sorts that are about the VM that waits.
 _ABOUT_VM = {
-    Cause.TAKEOVER: Sort.SLOW,
-    Cause.STANDBY_TAKEOVER: Sort.SLOW,
-    Cause.MEMBER_TAKEOVER: Sort.SLOW,
-    Cause.ARRAY_TAKEOVER: Sort.SLOW,
-    Cause.DETECTION: Sort.SLOW,
-    Cause.FENCING: Sort.SLOW,
-    Cause.ISOLATION_DELAY: Sort.SLOW,
-    Cause.STORAGE_DELAY: Sort.SLOW,
-    Cause.HOST_BOOT: Sort.SLOW,
-    Cause.ARRAY_BOOT: Sort.SLOW,
-    Cause.START_DELAY: Sort.SLOW,
-    Cause.GUEST_BOOT: Sort.SLOW,
-    Cause.START_TIMEOUT: Sort.EARLY_START,
-    Cause.MISSED_NEEDS: Sort.START_ORDER,
-    Cause.QUEUE: Sort.QUEUE,
-    Cause.HOST_DOWN: Sort.ALONE,
-    Cause.ORDER: Sort.ALONE,
-    Cause.NO_ROOM: Sort.NO_ROOM,
-    Cause.NO_HOST: Sort.NO_HOST,
-    Cause.VOLUME_LOST: Sort.LOST,
+    WaitCause.TAKEOVER: Sort.SLOW,
+    WaitCause.STANDBY_TAKEOVER: Sort.SLOW,
+    WaitCause.MEMBER_TAKEOVER: Sort.SLOW,
+    WaitCause.ARRAY_TAKEOVER: Sort.SLOW,
+    WaitCause.DETECTION: Sort.SLOW,
+    WaitCause.FENCING: Sort.SLOW,
+    WaitCause.ISOLATION_DELAY: Sort.SLOW,
+    WaitCause.STORAGE_DELAY: Sort.SLOW,
+    WaitCause.HOST_BOOT: Sort.SLOW,
+    WaitCause.ARRAY_BOOT: Sort.SLOW,
+    WaitCause.START_DELAY: Sort.SLOW,
+    WaitCause.GUEST_BOOT: Sort.SLOW,
+    WaitCause.START_TIMEOUT: Sort.EARLY_START,
+    WaitCause.MISSED_NEEDS: Sort.START_ORDER,
+    WaitCause.QUEUE: Sort.QUEUE,
+    WaitCause.HOST_DOWN: Sort.ALONE,
+    WaitCause.ORDER: Sort.ALONE,
+    WaitCause.NO_ROOM: Sort.NO_ROOM,
+    WaitCause.NO_HOST: Sort.NO_HOST,
+    WaitCause.VOLUME_LOST: Sort.LOST,
 }
 
 #: Sorts that are about the datastore for which it waits.
 _ABOUT_DATASTORE = {
-    Cause.POOL_STALL: Sort.STALL,
-    Cause.POOL_BLOCKED: Sort.COPIES,
-    Cause.DATASTORE_FULL: Sort.DATASTORE,
+    WaitCause.POOL_STALL: Sort.STALL,
+    WaitCause.POOL_BLOCKED: Sort.COPIES,
+    WaitCause.DATASTORE_FULL: Sort.DATASTORE,
 }
 
 _OF_ARRAYS = ((PartyRole.ARRAY,), (PartyRole.ARRAY_NODE,))
-_CUT_OFF = (Cause.ISOLATED, Cause.NO_STORAGE, Cause.NO_NETWORK)
-_WITHOUT_HOST = (Cause.HOST_DOWN, Cause.HOST_BOOT, Cause.NO_HOST, Cause.HA_OFF, Cause.ISOLATED)
+_CUT_OFF = (WaitCause.ISOLATED, WaitCause.NO_STORAGE, WaitCause.NO_NETWORK)
+_WITHOUT_HOST = (
+    WaitCause.HOST_DOWN,
+    WaitCause.HOST_BOOT,
+    WaitCause.NO_HOST,
+    WaitCause.HA_OFF,
+    WaitCause.ISOLATED,
+)
 
 
 def reason_of(wait: Wait, faults: Collection[FaultKind], datacenter: Datacenter) -> Reason:
     """Return the sort of a wait during ``faults``, by its cause and the settings of its VM."""
     reason = Reason(_ABOUT_VM.get(wait.cause, Sort.OTHER), wait.vm)
-    if wait.cause is Cause.BOOT_NEEDS:
+    if wait.cause is WaitCause.BOOT_NEEDS:
         reason = _of_needs(wait, datacenter)
     elif wait.cause in _ABOUT_DATASTORE:
         reason = Reason(_ABOUT_DATASTORE[wait.cause], wait.subject)
@@ -149,9 +155,9 @@ def _of_needs(wait: Wait, datacenter: Datacenter) -> Reason:
 def _by_faults(wait: Wait, faults: Collection[FaultKind]) -> Reason | None:
     """Return the reason if it depends on which part has failed."""
     mechanisms = {kind.spec.mechanism for kind in faults}
-    if wait.cause is Cause.NO_STORAGE and any(it.spec.targets in _OF_ARRAYS for it in faults):
+    if wait.cause is WaitCause.NO_STORAGE and any(it.spec.targets in _OF_ARRAYS for it in faults):
         return Reason(Sort.ARRAY, wait.subject)
-    if wait.cause is Cause.NO_NETWORK and FaultMechanism.PORT in mechanisms:
+    if wait.cause is WaitCause.NO_NETWORK and FaultMechanism.PORT in mechanisms:
         return Reason(Sort.ALONE, "")
     return of_wiring(faults) if wait.cause in _CUT_OFF else None
 
@@ -173,30 +179,34 @@ def _by_settings(
     match wait.cause:
         case cause if cause in _WITHOUT_HOST and has_one_copy:
             return Reason(Sort.LOCAL, vm.name)
-        case Cause.ISOLATED | Cause.NO_STORAGE if vm.only_host:
+        case WaitCause.ISOLATED | WaitCause.NO_STORAGE if vm.only_host:
             return Reason(Sort.NO_HOST, vm.name)
-        case Cause.NO_STORAGE if cluster.storage_fault is StorageFault.WAIT:
+        case WaitCause.NO_STORAGE if cluster.storage_fault is StorageFault.WAIT:
             return Reason(Sort.STORAGE_FAULT, cluster.name, needs_ha=needs_ha)
-        case Cause.ISOLATED if _leaves_running(cluster, needs_ha=needs_ha):
+        case WaitCause.ISOLATED if _leaves_running(cluster, needs_ha=needs_ha):
             return Reason(Sort.ISOLATION, cluster.name, needs_ha=needs_ha)
         case (
-            Cause.HA_OFF | Cause.ISOLATED | Cause.NO_STORAGE | Cause.HOST_DOWN | Cause.HOST_BOOT
+            WaitCause.HA_OFF
+            | WaitCause.ISOLATED
+            | WaitCause.NO_STORAGE
+            | WaitCause.HOST_DOWN
+            | WaitCause.HOST_BOOT
         ) if needs_ha:
             return Reason(Sort.HA, vm.name if cluster.ha else f"cluster {cluster.name}")
-        case Cause.NO_STORAGE:  # the cluster would restart it, and that has not helped
+        case WaitCause.NO_STORAGE:  # the cluster would restart it, and that has not helped
             return Reason(Sort.STORAGE_FAULT, cluster.name)
-        case Cause.GUEST_FAULT if _is_shorter_than_a_restart(wait, vm):
+        case WaitCause.GUEST_FAULT if _is_shorter_than_a_restart(wait, vm):
             return Reason(Sort.ALONE, "")
-        case Cause.GUEST_FAULT:
+        case WaitCause.GUEST_FAULT:
             stays_down = vm.on_guest_fault in (GuestFaultResponse.LEAVE, GuestFaultResponse.STOP)
             return Reason(Sort.GUEST if stays_down else Sort.SLOW, vm.name)
-        case Cause.QUEUE if wait.other_key:  # the steps are wanted
+        case WaitCause.QUEUE if wait.other_key:  # the steps are wanted
             return Reason(Sort.SLOW, vm.name)
-        case Cause.NO_QUORUM:
+        case WaitCause.NO_QUORUM:
             return Reason(Sort.NO_QUORUM, cluster.name)
-        case Cause.MANAGEMENT:
+        case WaitCause.MANAGEMENT:
             return Reason(Sort.MANAGEMENT, "")
-        case Cause.VRM_DOWN:
+        case WaitCause.VRM_DOWN:
             return Reason(Sort.NO_VRM, "VRM")
     return None
 

@@ -21,7 +21,7 @@ from fusion.chaos.experiment.figures import LATENCY, READY_SHARE
 from fusion.chaos.faults.parameters import PLANES
 from fusion.chaos.faults.shared_planes import bonds_of, hosts_cut_off
 from fusion.chaos.faults.uplinks import physical_switches_of
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability.lost_votes import more_votes
 from fusion.spec import AdmissionKind, Datacenter, RestartPriority, StorageFault
 
@@ -154,15 +154,15 @@ EDITS_BY_FIGURE: Mapping[str, Callable[[Shortfall, WrittenDatacenter], Iterator[
 }
 
 #: Advice against ``Sort.SLOW`` where operators can shorten the longest wait.
-_OF_TIMERS: Mapping[Cause, str] = {
-    Cause.GUEST_BOOT: "shorten the boot time, or add a VM to cover the outage",
-    Cause.ARRAY_BOOT: "give the array its own power supply, or add a VM on other storage",
-    Cause.START_DELAY: "shorten autostart_delay, or enable HA (ha: true)",
-    Cause.TAKEOVER: "shorten the service's takeover time",
-    Cause.MEMBER_TAKEOVER: "shorten the guest cluster's takeover time",
-    Cause.ARRAY_TAKEOVER: "add a VM on another array that can take over",
-    Cause.ISOLATION_DELAY: "shorten isolation_delay, or add a VM to cover the outage",
-    Cause.STORAGE_DELAY: "shorten storage_fault_delay, or add a VM to cover the outage",
+_OF_TIMERS: Mapping[WaitCause, str] = {
+    WaitCause.GUEST_BOOT: "shorten the boot time, or add a VM to cover the outage",
+    WaitCause.ARRAY_BOOT: "give the array its own power supply, or add a VM on other storage",
+    WaitCause.START_DELAY: "shorten autostart_delay, or enable HA (ha: true)",
+    WaitCause.TAKEOVER: "shorten the service's takeover time",
+    WaitCause.MEMBER_TAKEOVER: "shorten the guest cluster's takeover time",
+    WaitCause.ARRAY_TAKEOVER: "add a VM on another array that can take over",
+    WaitCause.ISOLATION_DELAY: "shorten isolation_delay, or add a VM to cover the outage",
+    WaitCause.STORAGE_DELAY: "shorten storage_fault_delay, or add a VM to cover the outage",
 }
 
 #: It prevents the failure, so it also helps VMs that nothing would restart.

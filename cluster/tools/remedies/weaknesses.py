@@ -25,7 +25,7 @@ from fusion.chaos.experiment.margins import margins_of
 from fusion.chaos.experiment.ordered_snapshots import growing_snapshots, vms_with_snapshots
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.steps import time_of
 from fusion.health.accounts.waits import Wait
@@ -78,7 +78,7 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
             )
             of_place = gatherings.reasons_of(need)
             yield from ((reason, weakness) for reason in of_place)
-            if of_place and phase.cause in (Cause.FENCING, Cause.DETECTION):
+            if of_place and phase.cause in (WaitCause.FENCING, WaitCause.DETECTION):
                 continue
             for of_wait in _reasons_of_wait(phase, need, run, datacenter):
                 for reason in parts.helpful_reasons(of_wait, phase.wait):
@@ -94,7 +94,7 @@ def _reasons_of_wait(
     reason = reason_of(phase.wait, begun, datacenter)
     if phase.order and _are_ordered_together(phase, need, run):
         return [replace(reason, remedy=_IN_TURN)]
-    if phase.order and phase.cause is Cause.HOST_BOOT:
+    if phase.order and phase.cause is WaitCause.HOST_BOOT:
         # HA doesn't fail VMs over during an orderly reboot.
         return [replace(reason, sort=Sort.ALONE)]
     if reason.sort is Sort.START_ORDER and not _is_started_by_platform(phase.wait, run):
@@ -111,7 +111,12 @@ def _reasons_of_wait(
 
 def _with_size_of_group(reason: Reason, phase: Phase, need: ServiceGroup | None) -> Reason:
     """Return ``reason`` without its advice of a second VM, if the group has lost several."""
-    is_of_hosts = phase.cause in (Cause.FENCING, Cause.DETECTION, Cause.HOST_DOWN, Cause.HOST_BOOT)
+    is_of_hosts = phase.cause in (
+        WaitCause.FENCING,
+        WaitCause.DETECTION,
+        WaitCause.HOST_DOWN,
+        WaitCause.HOST_BOOT,
+    )
     asks_for_second_vm = is_of_hosts and reason.sort in (Sort.SLOW, Sort.ALONE)
     if asks_for_second_vm and not reason.remedy and need and has_spare_vm(need):
         return replace(reason, remedy=more_members(need, len(phase.silent)))
@@ -151,14 +156,14 @@ def asked_by(
     return list(dict.fromkeys(groups)), vms
 
 
-def _waiting_for(cause: Cause, run: Run) -> set[str]:
+def _waiting_for(cause: WaitCause, run: Run) -> set[str]:
     of_vms = (account for account in run.accounts if account.kind is AccountKind.VM)
     return {phase.vm for account in of_vms for phase in account.phases if phase.cause is cause}
 
 
 def _are_ordered_together(phase: Phase, need: ServiceGroup | None, run: Run) -> bool:
     """Return whether orders took down several VMs that could have replaced each other."""
-    if phase.cause is Cause.SITE_RECOVERY:  # a group moves as a whole
+    if phase.cause is WaitCause.SITE_RECOVERY:  # a group moves as a whole
         return False
     ordered = {each.vm for account in run.accounts for each in account.phases if each.order}
     return need is not None and has_spare_vm(need) and len(ordered.intersection(phase.silent)) > 1
@@ -184,9 +189,9 @@ def _is_started_by_platform(wait: Wait, run: Run) -> bool:
 
 def _late_s(wait: Wait, run: Run, datacenter: Datacenter) -> float:
     """Return how long after a VM gave up its storage or its needs came; infinite if never."""
-    if wait.cause is Cause.START_TIMEOUT:
+    if wait.cause is WaitCause.START_TIMEOUT:
         return array_returns_s(wait.subject, run, datacenter) - wait.from_s
-    if wait.cause is not Cause.MISSED_NEEDS:
+    if wait.cause is not WaitCause.MISSED_NEEDS:
         return math.inf
     back_s = {
         account.name: account.returns_s if account.is_open else account.phases[-1].to_s
@@ -211,5 +216,7 @@ def _allowed_s(finding: Finding, account: OutageAccount, row: CauseRow, run: Run
         limit_s = (1.0 - condition.bound) * run.lasted_s
     else:
         return row.seconds / 2
-    coming_s = max((time_of(Cause.GUEST_BOOT, wait.then) for wait in account.awaited), default=0.0)
+    coming_s = max(
+        (time_of(WaitCause.GUEST_BOOT, wait.then) for wait in account.awaited), default=0.0
+    )
     return limit_s - (account.lost_s - row.seconds) - coming_s

@@ -35,7 +35,7 @@ from cluster.tools.survey.yearly.assumptions import (
     assumptions_of_deaths,
     unknown_facts,
 )
-from cluster.tools.survey.yearly.causes import Cause, by_service, causes_of
+from cluster.tools.survey.yearly.causes import DowntimeCause, by_service, causes_of
 from cluster.tools.survey.yearly.moves import shifts_of
 from cluster.tools.survey.yearly.omissions import (
     in_invalid_trials,
@@ -279,7 +279,7 @@ class Surveyed:
     """A result, and what it was calculated from: ``spots`` has the findings of each weak spot."""
 
     result: SurveyResult
-    causes: Sequence[Cause] = ()
+    causes: Sequence[DowntimeCause] = ()
     spots: Sequence[Sequence[Finding]] = ()
     services: Sequence[ServiceSpec] = ()
     #: Only a quick survey has these.
@@ -289,7 +289,7 @@ class Surveyed:
 def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.FILE) -> Surveyed:
     """Return what ``survey`` found, with ``findings`` as its weak spots."""
     result = _of_trials(survey, basis)
-    causes: Sequence[Cause] = ()
+    causes: Sequence[DowntimeCause] = ()
     if not survey.is_quick:
         causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
         result = _with_years(result, survey, causes)
@@ -301,7 +301,9 @@ def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.F
     return Surveyed(result, causes, spots, survey.run.services, by_kind)
 
 
-def _with_years(result: SurveyResult, survey: Survey, causes: Sequence[Cause]) -> SurveyResult:
+def _with_years(
+    result: SurveyResult, survey: Survey, causes: Sequence[DowntimeCause]
+) -> SurveyResult:
     """Return ``result`` with the yearly downtime of its services, and the assumptions of that."""
     datacenter = survey.run.datacenter
     rates = tuple(sources_of(datacenter, survey.failures))
@@ -431,7 +433,7 @@ def _rank(service: ServiceYear) -> tuple[int, float]:
 
 
 def _years(
-    survey: Survey, causes: Sequence[Cause], omitted: Mapping[str, str]
+    survey: Survey, causes: Sequence[DowntimeCause], omitted: Mapping[str, str]
 ) -> Iterator[ServiceYear]:
     """Yield the forecast of each service; ``omitted`` has the reasons for lower bounds."""
     own = by_service(causes)
@@ -450,7 +452,11 @@ def _years(
 
 
 def _service(
-    service: ServiceSpec, year: Year, complete: bool, causes: Sequence[Cause], at_least: str = ""
+    service: ServiceSpec,
+    year: Year,
+    complete: bool,
+    causes: Sequence[DowntimeCause],
+    at_least: str = "",
 ) -> ServiceYear:
     allowed_s = (1.0 - service.objective) * YEAR_S
     verdict = Verdict.UNKNOWN
@@ -470,12 +476,12 @@ def _service(
     )
 
 
-def _causes(causes: Sequence[Cause], total_s: float) -> list[YearlyCause]:
+def _causes(causes: Sequence[DowntimeCause], total_s: float) -> list[YearlyCause]:
     """Return the causes of downtime, several terms of one failure together, the worst first.
 
     They add up to ``total_s``, which is less than their sum if that is longer than a year.
     """
-    terms: dict[str, list[Cause]] = {}
+    terms: dict[str, list[DowntimeCause]] = {}
     for cause in causes:
         terms.setdefault(cause.text, []).append(cause)
     share = total_s / sum(cause.seconds for cause in causes) if causes else 1.0

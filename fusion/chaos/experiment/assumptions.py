@@ -13,7 +13,7 @@ from fusion.chaos.experiment.figures import FIGURES, Downtime
 from fusion.chaos.experiment.formatting import FigureKey
 from fusion.chaos.experiment.margins import Margin, margins_of
 from fusion.chaos.faults.kinds import FailureMode, PartyRole, spec_of
-from fusion.health.accounts.causes import Cause, Ending
+from fusion.health.accounts.causes import Ending, WaitCause
 from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
@@ -61,14 +61,14 @@ class _AssumedValues:
 
         A boot that takes no time has no phase of its own. A wait for needs ends with their boot.
         """
-        if wait.cause is Cause.BOOT_NEEDS and not wait.is_open:
-            return replace(wait, cause=Cause.GUEST_BOOT, subject=self._slowest_of(wait.subject))
+        if wait.cause is WaitCause.BOOT_NEEDS and not wait.is_open:
+            return replace(wait, cause=WaitCause.GUEST_BOOT, subject=self._slowest_of(wait.subject))
         if wait.cause.spec.ending is not Ending.REPAIR:
             return wait
         noticed_s = 2 * self.site.heartbeat_interval_s + self.site.renewal_s
         for host, returned_s in self._returns:
             if abs(wait.to_s - returned_s) <= noticed_s:
-                return replace(wait, cause=Cause.HOST_BOOT, subject=host)
+                return replace(wait, cause=WaitCause.HOST_BOOT, subject=host)
         return wait
 
     def _slowest_of(self, needs: str) -> str:
@@ -78,10 +78,10 @@ class _AssumedValues:
         return max(vms, key=boots_s.__getitem__, default="")
 
     def value_for(self, wait: Wait) -> float | None:
-        if wait.cause is Cause.QUEUE and wait.other_key:
+        if wait.cause is WaitCause.QUEUE and wait.other_key:
             return None
         values = self._by_key.get(wait.cause.spec.key, {})
-        owner = self._cluster_of.get(wait.vm, "") if wait.cause is Cause.QUEUE else wait.subject
+        owner = self._cluster_of.get(wait.vm, "") if wait.cause is WaitCause.QUEUE else wait.subject
         return values.get(owner, values.get(""))
 
 
@@ -129,7 +129,7 @@ def _reversal(finding: Finding, margin: Margin, assumed: _AssumedValues) -> _Rev
     phases = [
         phase
         for phase in account.phases
-        if not phase.is_overtaken and (phase.cause is Cause.DETECTION or not is_detection)
+        if not phase.is_overtaken and (phase.cause is WaitCause.DETECTION or not is_detection)
     ]
     possible_s = 0.0
     shares: dict[str, list[float]] = {}
@@ -160,7 +160,7 @@ def _leeway(wait: Wait, phases: list[Phase], value: float, site: Datacenter) -> 
     guess = GUESSES[key]
     setting = f"{key} {format_span(value) if guess.is_duration else int(value)}"
     lost_s = sum(phase.lost_s for phase in phases)
-    if wait.cause is Cause.QUEUE:  # the more VMs start at once, the shorter the queue is
+    if wait.cause is WaitCause.QUEUE:  # the more VMs start at once, the shorter the queue is
         return _Leeway(setting, lost_s if value < guess.high else 0.0, 0.0)
     unit_s = 1.0 if guess.is_duration else site.heartbeat_interval_s
     users_share = lost_s / sum(phase.to_s - phase.from_s for phase in phases)

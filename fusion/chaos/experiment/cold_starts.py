@@ -20,7 +20,7 @@ from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import ObservedFault, Run
 from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.faults.kinds import Extent, spec_of
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
@@ -37,8 +37,8 @@ _LONGEST_STORM_S = 600.0
 _MANY_BOOTS = 10
 _BOOT_IOPS = 450.0
 
-_FOR_ARRAYS = (Cause.NO_STORAGE, Cause.ARRAY_BOOT)
-_FOR_HOSTS = (Cause.SITE_DOWN, Cause.HOST_BOOT, Cause.START_DELAY)
+_FOR_ARRAYS = (WaitCause.NO_STORAGE, WaitCause.ARRAY_BOOT)
+_FOR_HOSTS = (WaitCause.SITE_DOWN, WaitCause.HOST_BOOT, WaitCause.START_DELAY)
 
 
 def best_cases(question: Question) -> Iterator[str]:
@@ -106,7 +106,7 @@ def _instant_boots(arrays: Sequence[ArraySpec], run: Run, site: Datacenter) -> I
 
 
 def _quick_takeovers(arrays: Sequence[ArraySpec], run: Run) -> Iterator[str]:
-    taken_over = {wait.subject for wait in run.waits if wait.cause is Cause.ARRAY_TAKEOVER}
+    taken_over = {wait.subject for wait in run.waits if wait.cause is WaitCause.ARRAY_TAKEOVER}
     for name in (array.name for array in arrays if array.name in taken_over):
         yield f"takeover in array {name} takes seconds; real controllers can take minutes"
 
@@ -152,7 +152,7 @@ def _patient_starts(vms: Sequence[VmSpec], run: Run, site: Datacenter) -> Iterat
 
 def _waited_for_array_s(waits: Sequence[Wait], run: Run, site: Datacenter) -> float:
     """Return the longest time for which a host could have started a VM, but for its array."""
-    boots_s = [wait.from_s for wait in waits if wait.cause is Cause.GUEST_BOOT]
+    boots_s = [wait.from_s for wait in waits if wait.cause is WaitCause.GUEST_BOOT]
     lost_s = [
         step.from_s
         for outage in run.guest_outages
@@ -175,7 +175,7 @@ def _waited_for_array_s(waits: Sequence[Wait], run: Run, site: Datacenter) -> fl
 def _boots(run: Run) -> list[Wait]:
     """Return the boots of guests after failures."""
     return [
-        Wait(outage.vm, Cause.GUEST_BOOT, outage.vm, step.from_s, to_s)
+        Wait(outage.vm, WaitCause.GUEST_BOOT, outage.vm, step.from_s, to_s)
         for outage in run.guest_outages
         for step, to_s in outage.periods()
         if step.cause is DownCause.BOOTING

@@ -25,7 +25,7 @@ from fusion.chaos.experiment.figures import DOWNTIME, ERROR_BUDGET_USED, FIGURES
 from fusion.chaos.experiment.hypotheses import failing_period
 from fusion.chaos.experiment.service_figures import OF_OUTAGES
 from fusion.chaos.experiment.spec import Condition, Hypothesis
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 
 
@@ -226,7 +226,7 @@ def _unfinished(run: Run) -> Iterator[_Outage]:
             harm = 1.0 if failover.to_host else 2.0
             yield _Outage(failover.vm, failover.began_s, run.lasted_s, harm)
     yield from (_Outage(lost.vm, lost.down_s, run.lasted_s, 1.0) for lost in run.lost_vms)
-    given_up_s = {it.vm: it.from_s for it in run.waits if it.cause is Cause.START_TIMEOUT}
+    given_up_s = {it.vm: it.from_s for it in run.waits if it.cause is WaitCause.START_TIMEOUT}
     for outage in run.guest_outages:
         if outage.vm in given_up_s and outage.from_s <= given_up_s[outage.vm] < outage.to_s:
             yield _Outage(outage.vm, outage.down_since_s, min(outage.to_s, run.lasted_s), 2.0)

@@ -17,7 +17,7 @@ from fusion.chaos.experiment.downtime_figure import is_of_vms
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.missing_requests import is_of_requests
 from fusion.chaos.experiment.spec import Condition, Experiment
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability import failover_times
 from fusion.policy.availability.restart_plan import Stop, restart_plans
 from fusion.programs.measured import with_probes
@@ -87,7 +87,7 @@ def _start_timeouts_s(site: Datacenter) -> Iterator[float]:
     """Yield the times after which starts are given up, with all that can come before them."""
     for plan in restart_plans(site, Stop.POWER_CUT).values():
         if plan.timeout_s < math.inf:
-            first_attempt_s = plan.lasts_s(without=(Cause.ARRAY_BOOT, Cause.GUEST_BOOT))
+            first_attempt_s = plan.lasts_s(without=(WaitCause.ARRAY_BOOT, WaitCause.GUEST_BOOT))
             yield first_attempt_s + plan.timeout_s
 
 

@@ -10,7 +10,7 @@ from dataclasses import replace
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Remark, Run
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.scope import FaultReach, scope_of_faults
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.hosts.states import HostState
 from fusion.policy.launch import place_launch
 from fusion.spec import Datacenter
@@ -63,7 +63,7 @@ def _scope(evidence: Evidence, site: Datacenter) -> Scope:
         )
     residents = {vm for fault in run.faults for vm in fault.vms}
     residents.update(failover.vm for failover in run.recoveries)
-    residents.update(wait.vm for wait in run.waits if wait.cause is Cause.HA_OFF)
+    residents.update(wait.vm for wait in run.waits if wait.cause is WaitCause.HA_OFF)
     judgement = evidence.verdict.judgement
     return replace(
         scope,
@@ -89,7 +89,7 @@ def _has_returning_host(run: Run) -> bool:
 def _full_clusters(run: Run, site: Datacenter) -> set[str]:
     """Return the clusters in which a restart or an operation lacked room, or overfilled a host."""
     refused = [order for order in run.orders if order.lacks_room and not order.datastore]
-    vms = {wait.vm for wait in run.waits if wait.cause is Cause.NO_ROOM}
+    vms = {wait.vm for wait in run.waits if wait.cause is WaitCause.NO_ROOM}
     vms.update(order.vm for order in refused)
     hosts = {*run.overfilled, *(order.host for order in refused)}
     return clusters_of(hosts, site) | clusters_of_vms(vms, site)

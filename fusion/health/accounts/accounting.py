@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from fusion.availability.services.outages import Outage, OutagePeriod
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.needs import Needs
 from fusion.health.accounts.network_faults import hosts_during
@@ -152,12 +152,12 @@ def _with_faults(account: OutageAccount, facts: Facts) -> OutageAccount:
         fault = None
         for phase in outage.phases:
             names = {phase.vm, phase.wait.subject}
-            if phase.cause is Cause.NO_NETWORK:
+            if phase.cause is WaitCause.NO_NETWORK:
                 names |= hosts_during(phase.vm, phase.from_s, phase.to_s, facts)
             likeliest = likeliest_fault(facts.faults, names, phase.from_s, phase.to_s)
             is_new = likeliest is not None and abs(likeliest.from_s - phase.from_s) <= AFTER_S
-            is_boot = phase.cause is Cause.GUEST_BOOT
-            if phase.cause is Cause.ORDER:
+            is_boot = phase.cause is WaitCause.GUEST_BOOT
+            if phase.cause is WaitCause.ORDER:
                 fault = None
             elif phase is outage.phases[0] or (not is_boot and (is_new or fault is None)):
                 fault = likeliest

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from fusion.availability.services.spec import ServiceGroup
 from fusion.availability.services.states import ServiceState
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import expected_return_s
 from fusion.health.accounts.silences import Silences
@@ -61,7 +61,7 @@ class Needs:
         needs = self._services[name].needs if name in self._services else ()
         row = next((row for row, it in enumerate(needs) if str(it) == state.reason), None)
         if row is None:
-            unexplained = Wait("", Cause.NO_ANSWER, name, state.at_s)
+            unexplained = Wait("", WaitCause.NO_ANSWER, name, state.at_s)
             return self._of_wait(via, state, unexplained, at_s)
         need = needs[row]
         if need.service:
@@ -71,7 +71,7 @@ class Needs:
         if silent and answering < max(need.least, 1):
             return self._of_silent_vms(via, need, silent)
         if answering == len(state.cut_off):
-            split = Wait("", Cause.NO_MAJORITY, need.text, state.at_s)
+            split = Wait("", WaitCause.NO_MAJORITY, need.text, state.at_s)
             return self._of_wait(via, state, split, at_s)
         absent_s = {each.vm: each.from_s for each in silent}
         absent_s |= {vm: self._cut_off_s(name, vm, at_s) for vm in state.cut_off}
@@ -101,10 +101,10 @@ class Needs:
             has_ended_it = at_s >= self._facts.now_s or returns_s < at_s + self._facts.slack_s
             if has_ended_it and returns_s < due_s - _SAME_S:
                 return MissedNeed(via, state.reason, state.silent, silence.from_s, why)
-        wait = Wait(vm, Cause.TAKEOVER, vm, from_s, due_s=due_s)
+        wait = Wait(vm, WaitCause.TAKEOVER, vm, from_s, due_s=due_s)
         for cluster in self._facts.datacenter.guest_clusters:
             if cluster.chooses_leader(need) and need.takeover_s == cluster.silence_s:
-                wait = replace(wait, cause=Cause.MEMBER_TAKEOVER, subject=cluster.name)
+                wait = replace(wait, cause=WaitCause.MEMBER_TAKEOVER, subject=cluster.name)
         return self._of_wait(via, state, wait, at_s)
 
     def _cut_off_s(self, name: str, vm: str, at_s: float) -> float:

@@ -11,7 +11,7 @@ from fusion.chaos.faults.kinds import FaultKind, spec_of
 from fusion.chaos.faults.shared_planes import hosts_cut_off
 from fusion.chaos.splits.ends import VRM
 from fusion.chaos.splits.lanes import MANAGEMENT, STORAGE
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
@@ -21,7 +21,11 @@ from fusion.hosts.chassis import sharing_of
 _OF_WIRING = (FaultKind.SWITCH_DOWN, FaultKind.UPLINK_DOWN)
 
 #: Causes that a cut of a plane can lead to, and that stay true then.
-_PLANE_OF = {Cause.NO_STORAGE: STORAGE, Cause.POOL_BLOCKED: STORAGE, Cause.NO_QUORUM: MANAGEMENT}
+_PLANE_OF = {
+    WaitCause.NO_STORAGE: STORAGE,
+    WaitCause.POOL_BLOCKED: STORAGE,
+    WaitCause.NO_QUORUM: MANAGEMENT,
+}
 
 
 def hosts_during(vm: str, from_s: float, to_s: float, facts: Facts) -> set[str]:
@@ -55,7 +59,7 @@ class NetworkFaults:
         if wait.cause in _PLANE_OF and not wait.detail:
             cuts = self._of_wiring(wait, host, _PLANE_OF[wait.cause])
             return replace(wait, detail=_format(cuts))
-        if wait.cause is not Cause.HOST_DOWN:
+        if wait.cause is not WaitCause.HOST_DOWN:
             return wait
         host = wait.subject
         during = self._during(wait)
@@ -63,7 +67,7 @@ class NetworkFaults:
             return wait
         partitions = [fault for fault in during if _parts_from_vrm(fault, host)]
         if cuts := self._of_wiring(wait, host, MANAGEMENT) or partitions:
-            return replace(wait, cause=Cause.NO_NETWORK, subject=wait.vm, detail=_format(cuts))
+            return replace(wait, cause=WaitCause.NO_NETWORK, subject=wait.vm, detail=_format(cuts))
         return wait
 
     def _during(self, wait: Wait) -> list[InjectedFault]:

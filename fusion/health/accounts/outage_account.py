@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ class Phase:
     order: str = ""
 
     @property
-    def cause(self) -> Cause:
+    def cause(self) -> WaitCause:
         return self.wait.cause
 
     @property
@@ -69,7 +69,7 @@ class OutageAccount:
 
     @property
     def unexplained_s(self) -> float:
-        return sum((it.lost_s for it in self.phases if it.cause is Cause.NO_ANSWER), 0.0)
+        return sum((it.lost_s for it in self.phases if it.cause is WaitCause.NO_ANSWER), 0.0)
 
     @property
     def is_open(self) -> bool:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 from typing import NamedTuple
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step, time_of
 from fusion.health.accounts.waits import Wait
 
-_WITH_OWN_FIELD = (Cause.FENCING, Cause.GUEST_BOOT, Cause.BOOT_NEEDS)
+_WITH_OWN_FIELD = (WaitCause.FENCING, WaitCause.GUEST_BOOT, WaitCause.BOOT_NEEDS)
 
 
 class ReleasedSteps(NamedTuple):
@@ -25,18 +25,18 @@ class ReleasedSteps(NamedTuple):
         others_s = (step.lasts_s for step in wait.then if step.cause not in _WITH_OWN_FIELD)
         following = wait.expected()[1:]
         return ReleasedSteps(
-            then_fencing_s=time_of(Cause.FENCING, wait.then),
+            then_fencing_s=time_of(WaitCause.FENCING, wait.then),
             then_queue_s=sum(filter(math.isfinite, others_s), 0.0),
-            then_boot_s=time_of(Cause.GUEST_BOOT, wait.then),
-            then_needs=next((it for it in following if it.cause is Cause.BOOT_NEEDS), None),
+            then_boot_s=time_of(WaitCause.GUEST_BOOT, wait.then),
+            then_needs=next((it for it in following if it.cause is WaitCause.BOOT_NEEDS), None),
         )
 
     def steps(self, vm: str) -> tuple[Step, ...]:
         """Return the steps of a wait that an earlier version has recorded."""
-        steps = [Step(Cause.FENCING, vm, self.then_fencing_s)] if self.then_fencing_s else []
+        steps = [Step(WaitCause.FENCING, vm, self.then_fencing_s)] if self.then_fencing_s else []
         if self.then_boot_s:
-            steps.append(Step(Cause.QUEUE, vm, self.then_queue_s))
-            steps.append(Step(Cause.GUEST_BOOT, vm, self.then_boot_s))
+            steps.append(Step(WaitCause.QUEUE, vm, self.then_queue_s))
+            steps.append(Step(WaitCause.GUEST_BOOT, vm, self.then_boot_s))
         if self.then_needs is not None:
             steps.append(self.then_needs.as_step())
         return tuple(steps)

@@ -11,7 +11,7 @@ from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.services.states import ServiceState
 from fusion.base.periods import joined
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.guest_waits import OF_DISKS
 from fusion.health.accounts.outage_account import expected_return_s
@@ -21,11 +21,11 @@ from fusion.health.host_vms import is_part_of_host_failure, unwatched_vms
 
 #: Causes of waits during which a guest may well work, or that are no failure.
 _NO_FAILURES = (
-    Cause.ISOLATED,
-    Cause.ISOLATION_DELAY,
-    Cause.NO_NETWORK,
-    Cause.ORDER,
-    Cause.GUEST_BOOT,
+    WaitCause.ISOLATED,
+    WaitCause.ISOLATION_DELAY,
+    WaitCause.NO_NETWORK,
+    WaitCause.ORDER,
+    WaitCause.GUEST_BOOT,
 )
 
 _Periods = list[tuple[float, float]]
@@ -59,7 +59,7 @@ class Silences:
         #: Periods in which the port of each VM kept clients out.
         self._blocked: dict[str, _Periods] = {}
         for wait in facts.waits:
-            if wait.cause is Cause.NO_NETWORK:
+            if wait.cause is WaitCause.NO_NETWORK:
                 self._blocked.setdefault(wait.vm, []).append((wait.from_s, wait.to_s))
         missed = {vm: list(periods) for vm, periods in self._down.items()}
         for states in facts.states.values():
@@ -134,7 +134,7 @@ class Silences:
                 began_s = first.to_s
                 due_s = began_s + cluster.silence_s
             to_s = min(due_s if due_s < self._facts.now_s else math.inf, silence.to_s)
-            yield Wait(lost.vm, Cause.MEMBER_TAKEOVER, cluster.name, began_s, to_s, due_s)
+            yield Wait(lost.vm, WaitCause.MEMBER_TAKEOVER, cluster.name, began_s, to_s, due_s)
 
 
 def _guest_periods(facts: Facts) -> Iterator[tuple[str, tuple[float, float], bool]]:
@@ -146,13 +146,13 @@ def _guest_periods(facts: Facts) -> Iterator[tuple[str, tuple[float, float], boo
         for wait in facts.waits:
             if wait.vm and wait.cause not in _NO_FAILURES:
                 yield wait.vm, (wait.from_s, wait.to_s), True
-            elif wait.cause is Cause.GUEST_BOOT:
+            elif wait.cause is WaitCause.GUEST_BOOT:
                 yield wait.vm, (wait.from_s - facts.slack_s, wait.to_s), False
         return
     waits: dict[str, list[Wait]] = {}
     for wait in facts.waits:
         waits.setdefault(wait.vm, []).append(wait)
-        if wait.cause is Cause.ORDER:  # the record has no pauses, and no VM that never ran
+        if wait.cause is WaitCause.ORDER:  # the record has no pauses, and no VM that never ran
             yield wait.vm, (wait.from_s, wait.to_s), False
     unwatched = unwatched_vms(facts.datacenter)
     for vm, outages in facts.guests.items():
@@ -176,11 +176,11 @@ def _failed_period(outage: GuestOutage, waits: Sequence[Wait], facts: Facts) -> 
 def _given_up_s(outage: GuestOutage, waits: Sequence[Wait]) -> float:
     """Return when an operator has stopped or deleted a VM that is down; infinity if none has."""
     last = outage.steps[-1]
-    if any(wait.is_open and wait.cause is not Cause.ORDER for wait in waits):
+    if any(wait.is_open and wait.cause is not WaitCause.ORDER for wait in waits):
         return math.inf
     if last.cause in (DownCause.STOPPED, DownCause.SUSPENDED, DownCause.PAUSED):
         return last.from_s
-    orders = (wait for wait in waits if wait.cause is Cause.ORDER)
+    orders = (wait for wait in waits if wait.cause is WaitCause.ORDER)
     ordered_s = (wait.from_s for wait in orders if wait.is_open or wait.from_s >= last.from_s)
     return min(ordered_s, default=math.inf)
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from fusion.chaos.faults.kinds import Extent, spec_of
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
@@ -30,7 +30,7 @@ def with_site_waits(
     All time without power is due to that, so it is taken out of all other waits.
     """
     cuts = _power_cuts(waits, faults)
-    waits = [wait for wait in waits if wait.cause is not Cause.SITE_DOWN]
+    waits = [wait for wait in waits if wait.cause is not WaitCause.SITE_DOWN]
     losses = []
     for cut in cuts:
         waits = [_with_exact_boot(wait, cut, faults) for wait in waits]
@@ -65,11 +65,11 @@ def with_vms_elsewhere(facts: Facts, vms: Collection[str]) -> Facts:
 def _power_cuts(waits: Iterable[Wait], faults: Iterable[InjectedFault]) -> list[Wait]:
     """Return the cuts among ``faults``, and recorded ones that these lack, as after a resume."""
     cuts = [
-        Wait("", Cause.SITE_DOWN, fault.targets[0], fault.from_s, fault.to_s)
+        Wait("", WaitCause.SITE_DOWN, fault.targets[0], fault.from_s, fault.to_s)
         for fault in faults
         if spec_of(fault.kind).extent is Extent.SITE
     ]
-    recorded = (wait for wait in waits if wait.cause is Cause.SITE_DOWN)
+    recorded = (wait for wait in waits if wait.cause is WaitCause.SITE_DOWN)
     return cuts + [wait for wait in recorded if not any(_overlap(wait, cut) for cut in cuts)]
 
 
@@ -77,7 +77,7 @@ def _with_exact_boot(wait: Wait, cut: Wait, faults: Iterable[InjectedFault]) -> 
     """Let the boot of a host begin with the return of power, which the VRM notices later, unless
     another fault has kept that host off.
     """
-    if wait.cause is not Cause.HOST_BOOT or not 0 < wait.from_s - cut.to_s <= _VRM_START_S:
+    if wait.cause is not WaitCause.HOST_BOOT or not 0 < wait.from_s - cut.to_s <= _VRM_START_S:
         return wait
     of_host = (fault for fault in faults if wait.subject in fault.targets)
     was_kept_off = any(cut.to_s < fault.to_s <= wait.from_s + _LATENCY_S for fault in of_host)
@@ -86,9 +86,9 @@ def _with_exact_boot(wait: Wait, cut: Wait, faults: Iterable[InjectedFault]) -> 
 
 def _outside(wait: Wait, cut: Wait) -> Iterator[Wait]:
     """Yield the parts of ``wait`` before and after ``cut``."""
-    if wait.cause is Cause.ORDER or not _overlap(wait, cut):
+    if wait.cause is WaitCause.ORDER or not _overlap(wait, cut):
         yield wait
-    elif wait.cause is Cause.VRM_DOWN:  # it dates its absence from its last record
+    elif wait.cause is WaitCause.VRM_DOWN:  # it dates its absence from its last record
         if wait.to_s > cut.to_s + _VRM_START_S:
             yield replace(wait, from_s=cut.to_s)
     else:

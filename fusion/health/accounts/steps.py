@@ -6,14 +6,14 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
     """One expected wait, which begins when the one before it ends."""
 
-    cause: Cause
+    cause: WaitCause
     #: Host, VM or array that the words of the cause name.
     subject: str
     #: Infinite if no timer ends it.
@@ -27,6 +27,6 @@ class Step:
         return max(begins_s + self.lasts_s, self.until_s)
 
 
-def time_of(cause: Cause, steps: Iterable[Step]) -> float:
+def time_of(cause: WaitCause, steps: Iterable[Step]) -> float:
     """Return the time of those ``steps`` that have ``cause``."""
     return sum((step.lasts_s for step in steps if step.cause is cause), 0.0)

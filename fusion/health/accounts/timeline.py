@@ -12,13 +12,13 @@ import math
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 
 #: A shorter stretch is the latency of a few messages, and counts for its neighbour.
 _LEAST_S = 0.25
 
-_BOOTS = (Cause.HOST_BOOT, Cause.ARRAY_BOOT)
+_BOOTS = (WaitCause.HOST_BOOT, WaitCause.ARRAY_BOOT)
 
 
 class Stretch(NamedTuple):
@@ -90,12 +90,12 @@ def without_slivers(
 
     def is_sliver(stretch: Stretch) -> bool:
         most_s = slack_s if stretch.is_minor else _LEAST_S
-        if stretch.is_minor and stretch.wait.cause is Cause.NO_STORAGE:
+        if stretch.is_minor and stretch.wait.cause is WaitCause.NO_STORAGE:
             most_s += renewal_s  # hosts notice at a renewal that storage has gone or returned
         return stretch.to_s - stretch.from_s <= most_s
 
     def weight(stretch: Stretch) -> tuple[bool, float]:
-        return stretch.wait.cause is not Cause.NO_ANSWER, stretch.to_s - stretch.from_s
+        return stretch.wait.cause is not WaitCause.NO_ANSWER, stretch.to_s - stretch.from_s
 
     longest = max(stretches, key=weight)
     kept = [it for it in stretches if it is longest or not is_sliver(it)]

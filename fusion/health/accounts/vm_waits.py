@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from fusion.availability.guest_record.entries import OFF_HOST, DownCause
 from fusion.availability.guest_record.outages import GuestOutage
-from fusion.health.accounts.causes import OF_RESTARTS, SHUTDOWN_KEY, Cause
+from fusion.health.accounts.causes import OF_RESTARTS, SHUTDOWN_KEY, WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.guest_waits import STUN_KEY, guest_waits
 from fusion.health.accounts.network_faults import NetworkFaults
@@ -32,18 +32,18 @@ from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 #: Waits after which the guest of a lost host is not restarted by HA.
 _IN_PLACE_OF_RESTARTS = (
-    Cause.STANDBY_TAKEOVER,
-    Cause.SITE_DOWN,
-    Cause.SITE_RECOVERY,
-    Cause.START_TIMEOUT,
-    Cause.ORDER,
+    WaitCause.STANDBY_TAKEOVER,
+    WaitCause.SITE_DOWN,
+    WaitCause.SITE_RECOVERY,
+    WaitCause.START_TIMEOUT,
+    WaitCause.ORDER,
 )
 
 #: States of a guest that only an operator ends.
-_FOR_OPERATOR = (Cause.ORDER, Cause.MISSED_NEEDS, Cause.DISK_TIMEOUT)
+_FOR_OPERATOR = (WaitCause.ORDER, WaitCause.MISSED_NEEDS, WaitCause.DISK_TIMEOUT)
 
 #: Waits of the VRM that explain only the time in which the guest worked.
-_WITH_WORKING_GUEST = (Cause.ISOLATED, Cause.NO_NETWORK)
+_WITH_WORKING_GUEST = (WaitCause.ISOLATED, WaitCause.NO_NETWORK)
 
 
 class Silence(NamedTuple):
@@ -91,8 +91,8 @@ class VmWaits:
         outages = [it for it in (facts.guests or {}).get(silence.vm, ()) if silence.overlaps(it)]
         of_guest = guest_waits(outages, self._specs.get(silence.vm))
         recorded = [it for it in self._recorded.get(silence.vm, ()) if silence.overlaps(it)]
-        isolations = [wait for wait in recorded if wait.cause is Cause.ISOLATED]
-        of_port = [wait for wait in recorded if wait.cause is Cause.NO_NETWORK]
+        isolations = [wait for wait in recorded if wait.cause is WaitCause.ISOLATED]
+        of_port = [wait for wait in recorded if wait.cause is WaitCause.NO_NETWORK]
         decided = [wait for wait in recorded if wait.cause not in _WITH_WORKING_GUEST]
         decided = [wait for wait in decided if not _is_mistaken(wait, of_guest)]
         of_guest = self._with_end_of_reboot(of_guest, decided)
@@ -106,8 +106,10 @@ class VmWaits:
         blocking = of_port if isolations else of_port or of_network
         decided += self._outlasting(silence, blocking, [*decided, *of_guest])
         cuts = facts.cuts.get(silence.vm, ())
-        of_cuts = [Wait(silence.vm, Cause.NO_NETWORK, silence.vm, *cut) for cut in cuts]
-        unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
+        of_cuts = [Wait(silence.vm, WaitCause.NO_NETWORK, silence.vm, *cut) for cut in cuts]
+        unexplained = Wait(
+            silence.vm, WaitCause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s
+        )
         if facts.guests is not None and silence.vm in self._lasting and not outages:
             unexplained = replace(unexplained, detail="its guest was running")
         sources = (
@@ -136,11 +138,11 @@ class VmWaits:
         requests = self._facts.datacenter.traffic.requests if over else ()
         senders = (it.sender for it in requests if (it.traffic, it.receiver) == (over, silence.vm))
         waits = (wait for sender in senders for wait in self._recorded.get(sender, ()))
-        return [it for it in waits if it.cause is Cause.NO_NETWORK and silence.overlaps(it)]
+        return [it for it in waits if it.cause is WaitCause.NO_NETWORK and silence.overlaps(it)]
 
     def _with_end_of_reboot(self, of_guest: list[Wait], decided: Sequence[Wait]) -> list[Wait]:
         """Give a timer to a shutdown under way, if the VRM expects a boot after it."""
-        reboots = any(wait.is_open and wait.cause is Cause.GUEST_BOOT for wait in decided)
+        reboots = any(wait.is_open and wait.cause is WaitCause.GUEST_BOOT for wait in decided)
         if not (reboots and of_guest):
             return of_guest
         *earlier, last = of_guest
@@ -166,7 +168,7 @@ class VmWaits:
         losses = [wait for wait in (*own, *of_guest) if wait.cause in OF_RESTARTS]
         found = []
         for wait in filter(silence.overlaps, self._recorded.get("", ())):
-            if wait.cause is Cause.VRM_DOWN:
+            if wait.cause is WaitCause.VRM_DOWN:
                 end_s = min(wait.to_s, self._facts.now_s)
                 lost = [it for it in losses if it.from_s - slack_s <= end_s <= it.to_s + slack_s]
                 if lost and (spec is None or self._ha_plan(silence.vm)):
@@ -180,24 +182,26 @@ class VmWaits:
     def _unnoticed_losses(self, decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:
         """Return the fencing of a failed host that the VRM has had no time to miss."""
         facts = self._facts
-        loss = next((it for it in of_guest if it.is_open and it.cause is Cause.HOST_DOWN), None)
-        returns_s = [wait.to_s for wait in decided if wait.cause is Cause.VRM_DOWN]
+        loss = next((it for it in of_guest if it.is_open and it.cause is WaitCause.HOST_DOWN), None)
+        returns_s = [wait.to_s for wait in decided if wait.cause is WaitCause.VRM_DOWN]
         if loss is None or facts.now_s - max([loss.from_s, *returns_s]) > 2 * facts.slack_s:
             return []
-        is_noticed = any(wait.is_open and wait.cause is not Cause.GUEST_BOOT for wait in decided)
+        is_noticed = any(
+            wait.is_open and wait.cause is not WaitCause.GUEST_BOOT for wait in decided
+        )
         spec = self._specs.get(loss.vm)
         plan = self._ha_plan(loss.vm)
         if is_noticed or spec is None or spec.only_host or plan is None:
             return []
         if spec.fault_tolerance is not None:
             due_s = max(loss.from_s + spec.fault_tolerance.timeout_s, facts.now_s)
-            return [Wait(loss.vm, Cause.STANDBY_TAKEOVER, loss.vm, loss.from_s, due_s=due_s)]
-        due_s = loss.from_s + time_of(Cause.FENCING, plan.preparation)
+            return [Wait(loss.vm, WaitCause.STANDBY_TAKEOVER, loss.vm, loss.from_s, due_s=due_s)]
+        due_s = loss.from_s + time_of(WaitCause.FENCING, plan.preparation)
         then = *plan.delays, *plan.start
         if returns_s and due_s < facts.now_s:
-            wait = Wait(loss.vm, Cause.DETECTION, loss.subject, max(returns_s))
+            wait = Wait(loss.vm, WaitCause.DETECTION, loss.subject, max(returns_s))
             return [replace(wait, due_s=facts.now_s + facts.slack_s, then=then)]
-        return [replace(loss, cause=Cause.FENCING, detail="", due_s=due_s, then=then)]
+        return [replace(loss, cause=WaitCause.FENCING, detail="", due_s=due_s, then=then)]
 
     def _in_effect(
         self, silence: Silence, waits: Sequence[Wait], outages: Sequence[GuestOutage]
@@ -206,12 +210,12 @@ class VmWaits:
         the takeover by a standby.
         """
         slack_s = self._facts.slack_s
-        takeovers_s = [wait.to_s for wait in waits if wait.cause is Cause.STANDBY_TAKEOVER]
+        takeovers_s = [wait.to_s for wait in waits if wait.cause is WaitCause.STANDBY_TAKEOVER]
 
         def is_takeover(at_s: float) -> bool:
             return any(abs(at_s - takeover_s) <= slack_s for takeover_s in takeovers_s)
 
-        needed_until_s = [wait.from_s for wait in waits if wait.cause is Cause.GUEST_BOOT]
+        needed_until_s = [wait.from_s for wait in waits if wait.cause is WaitCause.GUEST_BOOT]
         for outage in outages:
             starts_s = (to_s for step, to_s in outage.periods() if step.cause in OFF_HOST)
             needed_until_s += (at_s for at_s in starts_s if not is_takeover(at_s))
@@ -227,7 +231,7 @@ class VmWaits:
         is_replaced = any(it.cause in (*OF_RESTARTS, *_IN_PLACE_OF_RESTARTS) for it in decided)
         has_hung = all(step.cause is not DownCause.HOST_DEAD for it in outages for step in it.steps)
         is_waited_out = has_hung and not (is_replaced or any(wait.is_open for wait in decided))
-        found = [wait for wait in of_guest if wait.cause is Cause.HOST_DOWN and is_waited_out]
+        found = [wait for wait in of_guest if wait.cause is WaitCause.HOST_DOWN and is_waited_out]
         answered_s = [it.to_s for it in outages if it.steps[-1].cause is DownCause.STORAGE_WAIT]
         named_s = [wait.to_s for wait in decided if _says_why_storage_is_silent(wait)]
         late_s = self._facts.slack_s + self._facts.datacenter.renewal_s
@@ -266,7 +270,7 @@ class VmWaits:
         if not fitting:
             return
         for fault in self._network_faults.reaching(*silence, fitting):
-            wait = Wait(silence.vm, Cause.NO_NETWORK, silence.vm, fault.from_s, fault.to_s)
+            wait = Wait(silence.vm, WaitCause.NO_NETWORK, silence.vm, fault.from_s, fault.to_s)
             yield replace(wait, detail=fault.kind)
 
     def _outlasting(
@@ -295,16 +299,16 @@ class VmWaits:
             return (stuck[-1] if is_stuck else replace(last, due_s=self._facts.now_s),)
         spec = self._specs.get(last.vm)
         fails_over = spec is not None and spec.on_guest_fault is GuestFaultResponse.FAILOVER
-        if last.cause is Cause.GUEST_FAULT and fails_over and (plan := self._ha_plan(last.vm)):
+        if last.cause is WaitCause.GUEST_FAULT and fails_over and (plan := self._ha_plan(last.vm)):
             last = replace(last, then=plan.steps)
         others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
         return (last, *others.values())
 
 
 def _says_why_storage_is_silent(wait: Wait) -> bool:
-    if wait.cause is Cause.NO_STORAGE:
+    if wait.cause is WaitCause.NO_STORAGE:
         return bool(wait.detail)
-    return wait.cause in (Cause.ARRAY_TAKEOVER, Cause.ARRAY_BOOT, Cause.POOL_BLOCKED)
+    return wait.cause in (WaitCause.ARRAY_TAKEOVER, WaitCause.ARRAY_BOOT, WaitCause.POOL_BLOCKED)
 
 
 def _without_overdue_boot(wait: Wait, facts: Facts) -> Wait:
@@ -312,7 +316,7 @@ def _without_overdue_boot(wait: Wait, facts: Facts) -> Wait:
 
     The VRM allows for a slow registration, and only then looks for another cause.
     """
-    if wait.cause is not Cause.HOST_BOOT:
+    if wait.cause is not WaitCause.HOST_BOOT:
         return wait
     registered_s = wait.due_s + facts.datacenter.renewal_s + 2 * facts.slack_s
     is_overdue = min(wait.to_s, facts.now_s) > registered_s
@@ -325,11 +329,13 @@ def _with_coming_needs(awaited: tuple[Wait, ...], recorded: Sequence[Wait]) -> t
     The decisive wait may be from the record of guests, which knows nothing of other VMs.
     """
     expected = (step for wait in recorded if wait.is_open for step in wait.then)
-    needs = next((step for step in expected if step.cause is Cause.BOOT_NEEDS), None)
+    needs = next((step for step in expected if step.cause is WaitCause.BOOT_NEEDS), None)
     if needs is None or not awaited or needs in awaited[0].then:
         return awaited
     decisive, *others = awaited
-    if decisive.cause is Cause.BOOT_NEEDS:  # it has begun, and the VRM has no report of that yet
+    if (
+        decisive.cause is WaitCause.BOOT_NEEDS
+    ):  # it has begun, and the VRM has no report of that yet
         due_s = needs.ends_s(decisive.from_s)
         return (replace(decisive, subject=needs.subject, due_s=due_s, detail=needs.detail), *others)
     return (decisive.followed_by(needs), *others)
@@ -337,13 +343,15 @@ def _with_coming_needs(awaited: tuple[Wait, ...], recorded: Sequence[Wait]) -> t
 
 def _is_mistaken(wait: Wait, of_guest: Sequence[Wait]) -> bool:
     """Return whether the VRM waited for something that did not end the outage."""
-    if wait.cause is Cause.STANDBY_TAKEOVER:
+    if wait.cause is WaitCause.STANDBY_TAKEOVER:
         return wait.to_s < wait.due_s  # a takeover that took place has a wait of its own
-    if wait.cause is Cause.GUEST_FAULT:  # the VRM cannot tell a stun from a lasting hang
+    if wait.cause is WaitCause.GUEST_FAULT:  # the VRM cannot tell a stun from a lasting hang
         period = Silence(wait.vm, wait.from_s, wait.to_s)
         return any(it.key == STUN_KEY and period.overlaps(it) for it in of_guest)
-    if wait.cause is Cause.NO_STORAGE:  # after a hang, a host reports before it renews its leases
-        return {it.cause for it in of_guest} == {Cause.HOST_DOWN} and not of_guest[-1].is_open
+    if (
+        wait.cause is WaitCause.NO_STORAGE
+    ):  # after a hang, a host reports before it renews its leases
+        return {it.cause for it in of_guest} == {WaitCause.HOST_DOWN} and not of_guest[-1].is_open
     return False
 
 
@@ -354,9 +362,9 @@ def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list
     """
     if not of_guest:
         return list(decided)
-    waits = [wait for wait in decided if wait.cause is not Cause.GUEST_BOOT]
-    expected_s = [it.due_s for it in decided if it.cause is Cause.GUEST_BOOT and it.is_open]
-    boots = [wait for wait in of_guest if wait.cause is Cause.GUEST_BOOT]
+    waits = [wait for wait in decided if wait.cause is not WaitCause.GUEST_BOOT]
+    expected_s = [it.due_s for it in decided if it.cause is WaitCause.GUEST_BOOT and it.is_open]
+    boots = [wait for wait in of_guest if wait.cause is WaitCause.GUEST_BOOT]
     if len(boots) == 1 and boots[0].is_open:  # after an interruption, the VRM counts a whole boot
         boots = [replace(boots[0], due_s=max([boots[0].due_s, *expected_s]))]
     return [*waits, *boots]

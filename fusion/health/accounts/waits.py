@@ -6,7 +6,7 @@ import math
 from dataclasses import dataclass, replace
 from itertools import takewhile
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step
 
 
@@ -16,7 +16,7 @@ class Wait:
 
     #: Empty if it concerns many VMs: the absence of the VRM, or the takeover of an array.
     vm: str
-    cause: Cause
+    cause: WaitCause
     #: Host, VM, datastore or site that the words of the cause name.
     subject: str
     from_s: float
@@ -44,9 +44,9 @@ class Wait:
 
     @property
     def leads_to_boot(self) -> bool:
-        return self.leads_to(Cause.GUEST_BOOT)
+        return self.leads_to(WaitCause.GUEST_BOOT)
 
-    def leads_to(self, cause: Cause) -> bool:
+    def leads_to(self, cause: WaitCause) -> bool:
         """Return whether it or one of its steps has ``cause``."""
         return self.cause is cause or cause in [step.cause for step in self.then]
 
@@ -71,7 +71,7 @@ class Wait:
             waits.append(replace(wait, detail=step.detail))
         return waits
 
-    def end_before(self, *causes: Cause) -> float:
+    def end_before(self, *causes: WaitCause) -> float:
         """Return when the first step with one of ``causes`` begins, or else when the last ends.
 
         If the wait itself has such a cause, that has begun already: return minus infinity.

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
-from fusion.health.accounts.causes import SHUTDOWN_KEY, Cause, Ending
+from fusion.health.accounts.causes import SHUTDOWN_KEY, Ending, WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.units import format_duration
@@ -20,7 +20,7 @@ NO_KNOWN_END = "may not recover automatically"
 MOST_NAMES = 3
 
 #: Words for the steps that most restarts have.
-_SHORT_STEPS = {Cause.FENCING: "fencing", Cause.QUEUE: "other restarts"}
+_SHORT_STEPS = {WaitCause.FENCING: "fencing", WaitCause.QUEUE: "other restarts"}
 
 
 class CauseRow(NamedTuple):
@@ -65,7 +65,7 @@ def _format(wait: Wait, subject: str, with_key: bool) -> str:
 
 def cause_rows(account: OutageAccount) -> list[CauseRow]:
     """Return a row for each cause, in the order of time. They add up to the rounded downtime."""
-    by_cause: dict[Cause, list[Phase]] = {}
+    by_cause: dict[WaitCause, list[Phase]] = {}
     for phase in account.phases:
         by_cause.setdefault(phase.cause, []).append(phase)
     digits = 0 if account.lost_s >= 1.0 else 2
@@ -163,13 +163,13 @@ def outlook(account: OutageAccount, now_s: float) -> Outlook:
 def _format_steps(wait: Wait) -> Iterator[str]:
     """Yield the steps that follow ``wait`` and take time, up to the first without a timer."""
     present, *steps = wait.expected()
-    needs_host = any(it.cause is Cause.QUEUE for it in (present, *steps))
+    needs_host = any(it.cause is WaitCause.QUEUE for it in (present, *steps))
     for step in steps:
         if not step.has_timer:
             yield format_wait(step)
             return
         span = format_span(step.due_s - step.from_s)
-        if step.cause is Cause.GUEST_BOOT:
+        if step.cause is WaitCause.GUEST_BOOT:
             condition = ", if a host has room" if needs_host else ""
             yield f"{format_wait(step, with_key=False)}, {span}{condition}"
         elif step.due_s - step.from_s >= 1.0:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from fusion.base.periods import Period, covers, joined, within
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.waits import Wait
 from fusion.health.vm_fates.downtime import VmDowntime
@@ -70,8 +70,8 @@ def _kind(downtime: VmDowntime, at_s: float) -> FateKind:
 
 def _reason(downtime: VmDowntime, at_s: float, account: OutageAccount | None) -> str:
     wait = wait_at(at_s, account)
-    if wait is not None and wait.cause is not Cause.NO_ANSWER:
+    if wait is not None and wait.cause is not WaitCause.NO_ANSWER:
         return reason_of(wait)
     if covers(downtime.cuts, at_s):
-        return reason_for(Cause.NO_NETWORK)
-    return PAUSED if covers(downtime.pauses, at_s) else reason_for(Cause.NO_ANSWER)
+        return reason_for(WaitCause.NO_NETWORK)
+    return PAUSED if covers(downtime.pauses, at_s) else reason_for(WaitCause.NO_ANSWER)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from fusion.base.names import some_of
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.health.vm_fates.fates import FateKind, Until, VmFate
 from fusion.units import format_count, format_duration
@@ -111,12 +111,12 @@ def format_longest(fates: Iterable[VmFate]) -> str:
     return format_duration(round(longest_s) if longest_s >= 1.0 else round(longest_s, 3))
 
 
-def reason_for(cause: Cause, subject: str = "", key: str = "") -> str:
+def reason_for(cause: WaitCause, subject: str = "", key: str = "") -> str:
     """Return why a VM is down, in words that fit all VMs with that cause.
 
     ``subject`` and ``key`` are as in a ``Wait``.
     """
-    if cause is Cause.HA_OFF and key == "clusters.ha":
+    if cause is WaitCause.HA_OFF and key == "clusters.ha":
         return "HA is off in the cluster"
     return cause.spec.brief or cause.spec.words.format(subject)
 

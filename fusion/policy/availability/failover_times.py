@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability.detector import LEAST_DEVIATION
 from fusion.policy.availability.restart_plan import Starter, restart_plans
 from fusion.policy.normal_tail import quantile_of
@@ -101,7 +101,7 @@ def reset_s(datacenter: Datacenter) -> float:
 def autostart_s(datacenter: Datacenter) -> float:
     """Return the longest time from the return of a host until the VMs work that it starts."""
     plans = (it for it in restart_plans(datacenter).values() if it.starter is Starter.HOST)
-    return max((plan.lasts_s(without=[Cause.HOST_BOOT]) for plan in plans), default=0.0)
+    return max((plan.lasts_s(without=[WaitCause.HOST_BOOT]) for plan in plans), default=0.0)
 
 
 def ha_delay_s(datacenter: Datacenter) -> float:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, IntEnum, auto
 from typing import NamedTuple
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step
 from fusion.spec import (
     ClusterSpec,
@@ -90,10 +90,12 @@ class RestartPlan:
 
     def alone(self) -> RestartPlan:
         """Return the plan for the case that no other VM is waiting for its restart."""
-        start = (replace(it, lasts_s=0.0) if it.cause is Cause.QUEUE else it for it in self.start)
+        start = (
+            replace(it, lasts_s=0.0) if it.cause is WaitCause.QUEUE else it for it in self.start
+        )
         return replace(self, start=tuple(start))
 
-    def lasts_s(self, *, without: Collection[Cause] = ()) -> float:
+    def lasts_s(self, *, without: Collection[WaitCause] = ()) -> float:
         """Return the time of all steps, except for those with the causes ``without``."""
         return sum((step.lasts_s for step in self.steps if step.cause not in without), 0.0)
 
@@ -106,8 +108,8 @@ def restart_plan(
     host: HostSpec | None = None,
 ) -> RestartPlan:
     """Return how ``vm`` comes back after ``stop``. Without ``host``, the host boot takes 0 s."""
-    host_boot = Step(Cause.HOST_BOOT, host.name if host else "", host.boot_s if host else 0.0)
-    fencing = Step(Cause.FENCING, host_boot.subject, datacenter.lease_s)
+    host_boot = Step(WaitCause.HOST_BOOT, host.name if host else "", host.boot_s if host else 0.0)
+    fencing = Step(WaitCause.FENCING, host_boot.subject, datacenter.lease_s)
     cold_start: tuple[Step, ...] = ()
     if stop is Stop.POWER_CUT:
         # An array that has booted knows no leases, so it fences each VM for a whole one.
@@ -124,7 +126,7 @@ def restart_plan(
         # A controller VM may serve the storage itself, so it never times out.
         timeout_s = _limit_s(cluster.autostart_timeout_s)
         plan = replace(plan, timeout_s=timeout_s, timeout_key=AUTOSTART_TIMEOUT_KEY)
-        plan = plan.with_delay(Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s))
+        plan = plan.with_delay(Step(WaitCause.START_DELAY, vm.name, vm.autostart_delay_s))
     if starter is Starter.HA:
         start = _queue(vm, cluster), guest_boot(vm)
         plan = replace(plan, preparation=cold_start or (fencing,), start=start)
@@ -194,20 +196,20 @@ def restart_plans(
 
 def guest_boot(vm: VmSpec) -> Step:
     """Return the last step of every plan, which is also all of a reboot in place."""
-    return Step(Cause.GUEST_BOOT, vm.name, vm.limited_boot_s)
+    return Step(WaitCause.GUEST_BOOT, vm.name, vm.limited_boot_s)
 
 
 def _array_boot(vm: VmSpec, datacenter: Datacenter) -> tuple[Step, ...]:
     """Return the boot of the VM's slowest array, if any takes time."""
     arrays = (array for array in datacenter.arrays if array.boot_s and array.name in vm.arrays)
     slowest = max(arrays, key=lambda array: array.boot_s, default=None)
-    return () if slowest is None else (Step(Cause.ARRAY_BOOT, slowest.name, slowest.boot_s),)
+    return () if slowest is None else (Step(WaitCause.ARRAY_BOOT, slowest.name, slowest.boot_s),)
 
 
 def _queue(vm: VmSpec, cluster: ClusterSpec) -> Step:
     """Return the wait for higher priorities. Only the VRM knows how many other VMs are waiting."""
     waits_for_others = cluster.restart_in_steps and vm.restart_priority is not RestartPriority.HIGH
-    return Step(Cause.QUEUE, vm.name, PRIORITY_TIMEOUT_S if waits_for_others else 0.0)
+    return Step(WaitCause.QUEUE, vm.name, PRIORITY_TIMEOUT_S if waits_for_others else 0.0)
 
 
 def _limit_s(timeout_s: float | None) -> float:

@@ -3,22 +3,22 @@
 import math
 
 from cluster.rpc.waits import wait_from_message, wait_to_message
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 
 STEPS = (
-    Step(Cause.FENCING, "h1", 30),
-    Step(Cause.START_DELAY, "db", 600),
-    Step(Cause.QUEUE, "db", 4),
-    Step(Cause.GUEST_BOOT, "db", 20),
-    Step(Cause.BOOT_NEEDS, "dns", until_s=900),
+    Step(WaitCause.FENCING, "h1", 30),
+    Step(WaitCause.START_DELAY, "db", 600),
+    Step(WaitCause.QUEUE, "db", 4),
+    Step(WaitCause.GUEST_BOOT, "db", 20),
+    Step(WaitCause.BOOT_NEEDS, "dns", until_s=900),
 )
-WAIT = Wait("db", Cause.ARRAY_BOOT, "nas", 10, due_s=100, then=STEPS)
+WAIT = Wait("db", WaitCause.ARRAY_BOOT, "nas", 10, due_s=100, then=STEPS)
 
 
 def test_a_message_keeps_all_steps():
-    endless = WAIT.followed_by(Step(Cause.MISSED_NEEDS, "db", math.inf, detail="why"))
+    endless = WAIT.followed_by(Step(WaitCause.MISSED_NEEDS, "db", math.inf, detail="why"))
     assert [wait_from_message(wait_to_message(1, it)) for it in (WAIT, endless)] == [WAIT, endless]
 
 
@@ -29,7 +29,7 @@ def test_the_released_fields_still_add_up_to_the_return():
 
 
 def test_the_message_of_an_older_vrm_gives_the_same_return():
-    for wait in (WAIT, Wait("db", Cause.ARRAY_BOOT, "nas", 10, due_s=100, then=STEPS[:-1])):
+    for wait in (WAIT, Wait("db", WaitCause.ARRAY_BOOT, "nas", 10, due_s=100, then=STEPS[:-1])):
         message = wait_to_message(1, wait)
         message.ClearField("then")
         assert wait_from_message(message).returns_s == wait.returns_s

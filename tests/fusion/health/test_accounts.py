@@ -16,7 +16,7 @@ from fusion.availability.services.states import ServiceState
 from fusion.availability.services.tracker import ServiceTracker
 from fusion.base.periods import joined
 from fusion.health.accounts.accounting import all_accounts
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.open_outages import open_outages
 from fusion.health.accounts.steps import Step
@@ -37,7 +37,7 @@ NOW_S = 200.0
 
 def wait(cause, from_s, to_s=math.inf, vm="db", **more):
     subject = {"fencing": "h1", "pool-stall": "tank", "pool-blocked": "tank"}.get(cause, vm)
-    return Wait(vm, Cause(cause), subject, from_s, to_s, **more)
+    return Wait(vm, WaitCause(cause), subject, from_s, to_s, **more)
 
 
 def facts_of(silences, *waits, **more):
@@ -132,7 +132,10 @@ def test_a_need_waits_for_the_vm_whose_return_meets_it():
 
 def test_an_open_outage_has_an_end_unless_any_wait_lacks_a_timer():
     fencing = wait(
-        "fencing", 150, due_s=275, then=(Step(Cause.QUEUE, "db"), Step(Cause.GUEST_BOOT, "db", 60))
+        "fencing",
+        150,
+        due_s=275,
+        then=(Step(WaitCause.QUEUE, "db"), Step(WaitCause.GUEST_BOOT, "db", 60)),
     )
 
     def lines(*waits):
@@ -157,7 +160,7 @@ PERIODS = (
     .map(lambda it: (it[0], it[1] if it[1] < NOW_S else math.inf))
 )
 WAITS = st.builds(
-    lambda cause, period, vm: wait(cause, *period, vm), st.sampled_from(Cause), PERIODS, VMS
+    lambda cause, period, vm: wait(cause, *period, vm), st.sampled_from(WaitCause), PERIODS, VMS
 )
 
 

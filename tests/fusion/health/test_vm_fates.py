@@ -8,7 +8,7 @@ from cluster.files.guest_record import entry_from_line, entry_to_line
 from fusion.availability.guest_record import record as record_module
 from fusion.availability.guest_record.entries import DownCause, GuestChange, ProcessChange
 from fusion.availability.guest_record.record import GuestRecord
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates.downtime import SiteGuests, downtime_of
 from fusion.health.vm_fates.fates import FateKind, Until, VmFate
 from fusion.health.vm_fates.finding import fates_at
@@ -223,6 +223,9 @@ def test_words_count_all_vms(fates, words):
 
 
 def test_a_forecast_has_the_same_reasons():
-    reasons = {"x": reason_for(Cause.HA_OFF, key="clusters.ha"), "y": reason_for(Cause.NO_ROOM)}
+    reasons = {
+        "x": reason_for(WaitCause.HA_OFF, key="clusters.ha"),
+        "y": reason_for(WaitCause.NO_ROOM),
+    }
     expected = "2 VMs would stay down: x (HA is off in the cluster); y (no host has room)"
     assert format_staying_down(reasons) == expected

@@ -10,7 +10,7 @@ from cluster import Datacenter
 from cluster.tools.fault_forecast.forecast import forecast
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step
 from fusion.policy.availability.restart_plan import Starter, restart_plan
 from tests.support.availability.cold_starts import (
@@ -34,7 +34,7 @@ LOST_S = pytest.approx(8 + DELAY_S + 20, abs=3)
 
 def with_delay(spec, *others, **options):
     plan = ORIGINAL(spec, *others, **options)
-    step = Step(Cause.START_DELAY, spec.name, DELAY_S)
+    step = Step(WaitCause.START_DELAY, spec.name, DELAY_S)
     return plan.with_delay(step) if plan.starter is Starter.HA else plan
 
 

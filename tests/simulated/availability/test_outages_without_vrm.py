@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from cluster.roles.vrm.inventory.failover_log import Cause, Failover
+from cluster.roles.vrm.inventory.failover_log import Failover, FailoverCause
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.vms.guest.client_log import RequestOutcome
 from tests.support.availability.outages import EVERY_S, HEARTBEAT_S, compare, watched_datacenter
@@ -104,4 +104,4 @@ def test_an_outage_during_the_deployment_is_a_failover(world: SimulatedWorld) ->
     world.run(world.supply.on(lost))
     world.run(world.start_vrm())
     (failover,) = check(world, 1)
-    assert (failover.from_host.name, failover.cause) == (lost, Cause.HALTED)
+    assert (failover.from_host.name, failover.cause) == (lost, FailoverCause.HALTED)

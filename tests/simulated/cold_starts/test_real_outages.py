@@ -14,7 +14,7 @@ import pytest
 
 from cluster import Datacenter, Unreachable
 from fusion.chaos.experiment.evidence import Run
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from tests.support.availability.cold_starts import (
     CUT,
     H1_DIES,
@@ -87,7 +87,7 @@ def test_esxi_with_a_restart_timeout_needs_an_operator(tmp_path: Path) -> None:
     account = account_of(run)
     assert not account.is_open
     assert causes_in(account) == "site-down array-boot start-timeout guest-boot"
-    (given_up,) = (phase for phase in account.phases if phase.cause is Cause.START_TIMEOUT)
+    (given_up,) = (phase for phase in account.phases if phase.cause is WaitCause.START_TIMEOUT)
     assert given_up.to_s == pytest.approx(start["at"], abs=2)
     assert here("the same, with `restart_timeout`") == (
         f"HA gives up after {minutes(given_up.from_s - FAULT_S)}; off until it is started"
@@ -111,7 +111,7 @@ def test_nextcloud_gives_up_before_its_nas_has_booted(tmp_path: Path) -> None:
     nextcloud = account_of(run, "nextcloud")
     assert not nextcloud.is_open
     assert causes_in(nextcloud) == "host-boot guest-boot boot-needs missed-needs"
-    (given_up,) = (phase for phase in nextcloud.phases if phase.cause is Cause.MISSED_NEEDS)
+    (given_up,) = (phase for phase in nextcloud.phases if phase.cause is WaitCause.MISSED_NEEDS)
     assert given_up.to_s == pytest.approx(reboot["at"], abs=2)
     jellyfin = account_of(run, "jellyfin")
     assert not jellyfin.is_open

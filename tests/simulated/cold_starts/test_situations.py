@@ -2,7 +2,7 @@
 
 import pytest
 
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.words import cause_rows
 from tests.support.availability.cold_starts import (
     CUT,
@@ -33,8 +33,10 @@ def test_outcome_and_causes(tmp_path, name, exact):
 @pytest.mark.parametrize(
     ("name", "cause", "after_s", "order"),
     [
-        pytest.param("HA gives up", Cause.START_TIMEOUT, 182, "start", marks=pytest.mark.nightly),
-        ("guest gives up", Cause.MISSED_NEEDS, 79, "reboot"),
+        pytest.param(
+            "HA gives up", WaitCause.START_TIMEOUT, 182, "start", marks=pytest.mark.nightly
+        ),
+        ("guest gives up", WaitCause.MISSED_NEEDS, 79, "reboot"),
     ],
 )
 def test_an_operator_brings_back_what_was_given_up(tmp_path, name, cause, after_s, order):
@@ -82,7 +84,7 @@ def test_both_sides_of_the_autostart_timeout(tmp_path, timeout, returns):
     datacenter = estate("proxmox", vm("app", **ONBOOT), array_boot=180, cluster=cluster)
     account = account_of(simulate(tmp_path, datacenter, [CUT]).run)
     assert account.is_open != returns
-    assert Cause.ARRAY_BOOT in {phase.cause for phase in account.phases}
+    assert WaitCause.ARRAY_BOOT in {phase.cause for phase in account.phases}
 
 
 @pytest.mark.parametrize("keys", rest_at_night([{}, {"fault_tolerance": True}]))
@@ -92,7 +94,7 @@ def test_the_time_counts_although_no_host_can_be_found_dead(tmp_path, fault, key
     array_dies = {"kind": "array_crash", "at": 9, "lasts": 300, "targets": "nas"}
     run = simulate(tmp_path, datacenter, [array_dies, fault]).run
     assert not run.violations
-    assert account_of(run).awaited[0].cause is Cause.START_TIMEOUT
+    assert account_of(run).awaited[0].cause is WaitCause.START_TIMEOUT
 
 
 def test_pools_never_count(tmp_path):
@@ -149,7 +151,7 @@ def test_an_autostart_waits_for_a_late_array_and_names_it(tmp_path):
     array_dies = {"kind": "array_crash", "at": 10, "lasts": 390, "targets": "nas"}
     run = simulate(tmp_path, estate("none", vm("app", **ONBOOT)), [hosts_die, array_dies]).run
     longest = max(cause_rows(account_of(run)), key=lambda row: row.seconds)
-    assert (longest.phase.cause, longest.subjects) == (Cause.NO_STORAGE, ("nas",))
+    assert (longest.phase.cause, longest.subjects) == (WaitCause.NO_STORAGE, ("nas",))
     assert not account_of(run).is_open
 
 
@@ -176,7 +178,10 @@ def test_a_long_wait_for_needs_counts_skipped_time(tmp_path):
     vms = vm("db", ha=False), vm("app", boot_needs="db", boot_needs_timeout="2h")
     run = simulate(tmp_path, estate("vsphere", *vms), [H1_DIES], "3h").run
     waited = cause_rows(account_of(run))[2]
-    assert (waited.phase.cause, waited.seconds) == (Cause.BOOT_NEEDS, pytest.approx(7200, abs=3))
+    assert (waited.phase.cause, waited.seconds) == (
+        WaitCause.BOOT_NEEDS,
+        pytest.approx(7200, abs=3),
+    )
 
 
 def test_a_reboot_with_met_needs_is_no_failure(tmp_path):
@@ -216,8 +221,8 @@ def test_the_boot_of_a_host_lasts_from_the_power_until_it_has_its_quorum(tmp_pat
     datacenter = estate("proxmox", vm("app", host="h3", **ONBOOT, autostart_delay="3m"))
     run = simulate(tmp_path, datacenter, [CUT | {"at": at}], 150).run
     causes = [phase.cause for phase in account_of(run).phases]
-    assert causes == [Cause.SITE_DOWN, Cause.HOST_BOOT, Cause.START_DELAY]
-    assert all(wait.to_s < at + 65 for wait in run.waits if wait.cause is Cause.HA_OFF)
+    assert causes == [WaitCause.SITE_DOWN, WaitCause.HOST_BOOT, WaitCause.START_DELAY]
+    assert all(wait.to_s < at + 65 for wait in run.waits if wait.cause is WaitCause.HA_OFF)
 
 
 @pytest.mark.parametrize("like", rest_at_night(["vsan", "ceph"]))
@@ -233,7 +238,7 @@ def test_a_step_is_not_blamed_while_the_array_boots(tmp_path):
     datacenter = estate("vsphere", *vms, array_boot=120, cluster={"restart_in_steps": True})
     run = simulate(tmp_path, datacenter, [CUT, CUT | {"at": 250}], 600).run
     seconds = {row.phase.cause: row.seconds for row in cause_rows(account_of(run))}
-    assert seconds[Cause.ARRAY_BOOT] == pytest.approx(2 * 120, abs=5)
+    assert seconds[WaitCause.ARRAY_BOOT] == pytest.approx(2 * 120, abs=5)
 
 
 @pytest.mark.parametrize(
@@ -247,6 +252,6 @@ def test_a_host_that_is_up_first_waits_for_the_boot_of_a_majority(tmp_path, boot
     datacenter = estate("proxmox", vm("app", **ONBOOT), hosts=hosts)
     account = account_of(simulate(tmp_path, datacenter, [CUT], 150).run)
     assert causes_in(account) == "site-down host-boot guest-boot"
-    (boot,) = (phase for phase in account.phases if phase.cause is Cause.HOST_BOOT)
+    (boot,) = (phase for phase in account.phases if phase.cause is WaitCause.HOST_BOOT)
     assert boot.wait.subject == awaited
     assert boot.to_s - boot.from_s == pytest.approx(40, abs=5)

@@ -13,7 +13,7 @@ import pytest
 from cluster.roles.agent.hibernation import waking
 from cluster.roles.vrm.hibernation import procedure as image_procedure
 from cluster.roles.vrm.hibernation.procedure import ImageProcedure
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.image_orders import ImageOrder
 from cluster.rpc.v1 import agent_pb2, common_pb2, vrm_pb2
 from cluster.simulated.runs.availability import measure, read_back
@@ -259,7 +259,7 @@ def test_a_vm_stays_hibernated_if_its_host_is_judged_dead_at_the_commit(
         progress = await follow(procedure, order)
         if progress is None or progress.outcome != agent_pb2.IMAGE_ORDER_OUTCOME_DONE:
             return progress
-        procedure.host_lost(order.vm, Cause.DEAD, 0.0)  # before the VRM has the outcome
+        procedure.host_lost(order.vm, FailoverCause.DEAD, 0.0)  # before the VRM has the outcome
         return agent_pb2.ImageOrderProgress()
 
     monkeypatch.setattr(ImageProcedure, "_follow", judge)

@@ -40,7 +40,7 @@ from fusion.chaos.experiment.spec import (
     When,
 )
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.spec import ClusterSpec, Datacenter
@@ -407,7 +407,7 @@ def account(name, from_s, *causes, kind=AccountKind.VM, share=1.0) -> OutageAcco
     phases = []
     for cause, subject, seconds in causes:
         to_s = from_s + seconds
-        wait = Wait(name, Cause(cause), subject, from_s, to_s, to_s)
+        wait = Wait(name, WaitCause(cause), subject, from_s, to_s, to_s)
         phases.append(Phase(wait=wait, from_s=from_s, to_s=to_s, lost_s=share * seconds))
         from_s = to_s
     return OutageAccount(kind, name, tuple(phases))

@@ -30,7 +30,7 @@ from fusion.chaos.splits import reachability
 from fusion.chaos.splits.pools import SplitPool
 from fusion.fleet.load_effects import FleetLoadEffects
 from fusion.health.accounts import accounting
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates import downtime
 from fusion.storage.volumes import Volumes
 from tests.simulated.bugs.replacing import replaced
@@ -213,7 +213,7 @@ def fencing_never_ends() -> Bug:
 
     def wrong(update):
         def keep(self, declared, *instants_s):
-            old = [wait for _, wait in self.open() if wait.cause is Cause.FENCING]
+            old = [wait for _, wait in self.open() if wait.cause is WaitCause.FENCING]
             update(self, old or declared, *instants_s)
 
         return keep

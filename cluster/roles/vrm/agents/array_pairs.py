@@ -13,7 +13,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.policy.active_standby import ACTIVE, PairRole
 from fusion.spec import ArraySpec
@@ -91,7 +91,7 @@ class ArrayPairWatch:
                 events.emit(Severity.WARNING, "array.takeover", text, about=array)
                 from_s = last.at_s - _TAKEOVER * self._core.interval_s
                 self._core.waits.add(
-                    Wait("", Cause.ARRAY_TAKEOVER, array, from_s, last.at_s, last.at_s)
+                    Wait("", WaitCause.ARRAY_TAKEOVER, array, from_s, last.at_s, last.at_s)
                 )
             if self._has_risen(f"switchovers of {array}", last.total_planned):
                 text = f"array {array} switched over to {last.target}"

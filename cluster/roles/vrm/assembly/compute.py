@@ -14,7 +14,7 @@ from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hibernation import build as hibernation
 from cluster.roles.vrm.hot_plug import build as hot_plug
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.networks import build as networks
 from cluster.roles.vrm.placement import build as placement
@@ -44,7 +44,7 @@ class ComputeParts:
         *,
         power: Power,
         policies: CustomPolicies,
-        lost_in_migration: Callable[[Vm, Cause, float], None],
+        lost_in_migration: Callable[[Vm, FailoverCause, float], None],
         restarted: Callable[[Host], None],
     ) -> None:
         self.alarm_scan = alarms.build(core)

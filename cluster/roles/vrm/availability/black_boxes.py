@@ -9,7 +9,7 @@ import grpc
 
 from cluster.roles.vrm.availability.black_box_log import BlackBoxLog, StoredBox
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.failover_log import Cause, Failover
+from cluster.roles.vrm.inventory.failover_log import Failover, FailoverCause
 from cluster.roles.vrm.inventory.records import Host
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import black_boxes_pb2 as pb
@@ -57,19 +57,19 @@ class LostBlackBoxes(BlackBoxesServicer):
         reported_s = self._core.inventory.last_report_s(host)
         if (
             last is None
-            or last.copy.loss.cause != Cause.DEAD
+            or last.copy.loss.cause != FailoverCause.DEAD
             or reported_s > last.copy.loss.found_s
         ):
-            self._add(host, host.incarnation, Cause.DEAD)
+            self._add(host, host.incarnation, FailoverCause.DEAD)
 
     def note_failover(self, failover: Failover) -> None:
         """Name a new failover in the record of its loss."""
-        if failover.cause is Cause.GUEST_FAULT:
+        if failover.cause is FailoverCause.GUEST_FAULT:
             return
         host, incarnation, cause = failover.from_host, failover.incarnation, failover.cause
         box = self._last(host, incarnation)
         is_new = box is None or (
-            cause is not Cause.HALTED  # an incarnation ends only once
+            cause is not FailoverCause.HALTED  # an incarnation ends only once
             and (
                 box.copy.loss.cause != cause or failover.detected_s - box.copy.loss.found_s > FILE_S
             )
@@ -84,7 +84,7 @@ class LostBlackBoxes(BlackBoxesServicer):
         boxes = reversed(self.log.of(host.name))
         return next((box for box in boxes if box.copy.incarnation == incarnation), None)
 
-    def _add(self, host: Host, incarnation: int, cause: Cause) -> StoredBox:
+    def _add(self, host: Host, incarnation: int, cause: FailoverCause) -> StoredBox:
         box = self.log.add(host.name, incarnation, cause, self._core.clock.now())
         if not self._new:
             self._core.spawn(self._fetch_new())

@@ -11,7 +11,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Failover
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 
 
@@ -53,7 +53,7 @@ class CopyHosts:
         if not free_s:
             return CopyChoice()
         due_s = min(free_s.values())
-        wait = Wait(vm.name, Cause.DETECTION, vm.spec.local_host, FIRST_SEEN, due_s=due_s)
+        wait = Wait(vm.name, WaitCause.DETECTION, vm.spec.local_host, FIRST_SEEN, due_s=due_s)
         detail = "it has the newest data, so HA waits one lease period for it"
         return CopyChoice(wait=replace(wait, detail=detail, other_key="storage.lease"))
 

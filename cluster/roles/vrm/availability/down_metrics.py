@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.host_vms import unwatched_vms
 from fusion.vms.states import MAY_BE_FROZEN, VmState
 
 _MAY_BE_DOWN = (VmState.UNKNOWN, *MAY_BE_FROZEN, VmState.FAULT_RESUMING, VmState.STOPPED)
-_OF_NEEDS = (Cause.BOOT_NEEDS, Cause.MISSED_NEEDS)
+_OF_NEEDS = (WaitCause.BOOT_NEEDS, WaitCause.MISSED_NEEDS)
 
 
 class DownMetrics:

@@ -8,7 +8,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.tasks.events import Severity
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 
 
@@ -56,5 +56,5 @@ class GivenUpStarts:
         for vm in self._vms:
             key = plan_of(self._core, vm).timeout_key
             waits.append(
-                Wait(vm.name, Cause.START_TIMEOUT, vm.given_up_for, FIRST_SEEN, other_key=key)
+                Wait(vm.name, WaitCause.START_TIMEOUT, vm.given_up_for, FIRST_SEEN, other_key=key)
             )

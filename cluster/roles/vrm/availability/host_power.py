@@ -11,7 +11,7 @@ import grpc
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.liveness import Liveness
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
@@ -162,7 +162,7 @@ class HostPower:
             vms = [vm for vm in self.core.inventory.workloads_on(host) if not vm.being_fenced]
             wanted = [vm for vm in vms if vm.desired is Desired.RUNNING and vm.spec.volumes]
             last_seen_s = self.core.inventory.last_seen_s(host)
-            self.availability.fail_over(host, Cause.POWERED_OFF, last_seen_s, wanted)
+            self.availability.fail_over(host, FailoverCause.POWERED_OFF, last_seen_s, wanted)
             self.restarted(host)
         self._ready[host.name].notify()  # it may have been booting
         outcomes = []

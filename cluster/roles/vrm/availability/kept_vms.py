@@ -9,7 +9,7 @@ from cluster.roles.vrm.availability.liveness import among
 from cluster.roles.vrm.availability.pending_losses import restarts_from_copy, why_not_restarted
 from cluster.roles.vrm.availability.storage_heartbeats import last_seen_s
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from fusion.arrays import places
 from fusion.hosts.states import HostState
@@ -58,7 +58,7 @@ class KeptVms:
         """Begin to fence a VM that is kept."""
         assert vm.host is not None
         self.availability.fail_over(
-            vm.host, Cause.DEAD, self.core.inventory.last_seen_s(vm.host), [vm]
+            vm.host, FailoverCause.DEAD, self.core.inventory.last_seen_s(vm.host), [vm]
         )
 
     def judge(self, reading: HeartbeatReading) -> None:
@@ -81,7 +81,7 @@ class KeptVms:
         for vm in own:
             self.core.inventory.vm_states.set_state(vm, VmState.STOPPED)
         if others := [vm for vm in vms if vm not in own]:
-            self.availability.fail_over(host, Cause.DEAD, seen_s, others)
+            self.availability.fail_over(host, FailoverCause.DEAD, seen_s, others)
 
     def _may_stay(self, vm: Vm) -> bool:
         """Return whether such VMs are kept, and no other procedure decides where ``vm`` is."""

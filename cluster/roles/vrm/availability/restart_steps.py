@@ -10,7 +10,7 @@ from cluster.roles.vrm.availability.pending_losses import PendingLosses, why_giv
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restart_plan import PRIORITY_TIMEOUT_S
 from fusion.policy.availability.restarts import rank
@@ -54,7 +54,7 @@ class RestartSteps:
             earlier = (other for other in unbooted if _rank(other) < _rank(vm))
             self._step_ends_s[step] = max(map(self._booted_s, earlier))
         due_s = min(self._step_ends_s[step], latest_s)
-        return Wait(vm.name, Cause.QUEUE, vm.name, FIRST_SEEN, due_s=due_s, other_key=_KEY)
+        return Wait(vm.name, WaitCause.QUEUE, vm.name, FIRST_SEEN, due_s=due_s, other_key=_KEY)
 
     def latest_s(self, vm: Vm) -> float:
         """Return when ``vm`` stops waiting for higher priorities; infinity before it has begun."""
@@ -78,7 +78,7 @@ class RestartSteps:
         return not (why_given_up(self.core.inventory, vm) or awaits_management)
 
     def _booted_s(self, vm: Vm) -> float:
-        boot = self.core.waits.find(vm.name, Cause.GUEST_BOOT, vm.name)
+        boot = self.core.waits.find(vm.name, WaitCause.GUEST_BOOT, vm.name)
         return boot.due_s if boot else self.core.clock.now() + vm.spec.limited_boot_s
 
 

@@ -17,7 +17,7 @@ from cluster.roles.vrm.availability.given_up_starts import GivenUpStarts
 from cluster.roles.vrm.availability.pending_losses import why_given_up
 from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.runtime.quiet import SkipConditions
 from fusion.spec import ClusterSpec
@@ -113,7 +113,7 @@ class RestartTimeouts:
         self.given_up.give_up(vm, array)
         if vm.host is not None and vm.pair is None:
             seen_s = self.core.inventory.last_seen_s(vm.host)
-            self.availability.fail_over(vm.host, Cause.DEAD, seen_s, [vm])
+            self.availability.fail_over(vm.host, FailoverCause.DEAD, seen_s, [vm])
         self.availability.restarts.wake()
 
 

@@ -15,7 +15,7 @@ from cluster.roles.vrm.availability.restart_plans import plan_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.storage_faults import restart_delay_s
@@ -101,8 +101,8 @@ class StorageWaits:
                 return timer
             # Nothing has taken the VM from its host, as when its standby cannot take over yet.
             from_s = timer.due_s
-        known = self.core.waits.find(vm.name, Cause.NO_STORAGE, array)
-        return Wait(vm.name, Cause.NO_STORAGE, array, known.from_s if known else from_s)
+        known = self.core.waits.find(vm.name, WaitCause.NO_STORAGE, array)
+        return Wait(vm.name, WaitCause.NO_STORAGE, array, known.from_s if known else from_s)
 
     def _timer_of(
         self, vm: Vm, host: Host, missed: list[str], from_s: float, delay_s: float
@@ -110,9 +110,9 @@ class StorageWaits:
         """Return the wait until ``vm`` may be taken from its ``host``, which misses storage."""
         lease_s = self.core.inventory.datacenter.lease_s
         if delay_s < lease_s:
-            return Wait(vm.name, Cause.FENCING, host.name, from_s, due_s=from_s + lease_s)
+            return Wait(vm.name, WaitCause.FENCING, host.name, from_s, due_s=from_s + lease_s)
         due_s = from_s + delay_s
-        wait = Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
+        wait = Wait(vm.name, WaitCause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
         has_other_leases = len(missed) < len(vm.spec.arrays)
         fencing = plan_of(self.core, vm).preparation
         return wait.followed_by(*fencing) if has_other_leases else wait

@@ -46,7 +46,7 @@ from cluster.roles.vrm.availability.restart_room import RestartRoom
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.fault_tolerance.placing import StandbyPlacing
-from cluster.roles.vrm.inventory.failover_log import Cause, Failover, Loss
+from cluster.roles.vrm.inventory.failover_log import Failover, FailoverCause, Loss
 from cluster.roles.vrm.inventory.pair_log import Pair, PairHasBegun
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.inventory.takeover_log import Takeover, TakeoverCause
@@ -58,7 +58,7 @@ from cluster.runtime.quiet import SkipConditions
 from fusion.availability.fault_tolerance.outcome import PairOutcome, outcome_at
 from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.errors import FusionError, NotFound, Refused
-from fusion.health.accounts.causes import Cause as WaitCause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.vms.rules import check
@@ -160,14 +160,14 @@ class PairKeeper:
                 self._kept[vm] = None
                 self.core.spawn(self._keep(vm))
 
-    def host_lost(self, vm: Vm, cause: Cause, last_seen_s: float) -> None:
+    def host_lost(self, vm: Vm, cause: FailoverCause, last_seen_s: float) -> None:
         """Leave a VM whose host was lost to its standby, and restart it only without one.
 
         HA calls this in place of a failover. For a host that only lacks storage, it repeats the
         call for as long as that lasts.
         """
         assert vm.pair is not None
-        if cause is Cause.STORAGE_LESS:
+        if cause is FailoverCause.STORAGE_LESS:
             self._starved_since_s.setdefault(vm.pair, self.core.clock.now())
             vm.pair.doubted = True
         self._host_losses[vm.pair] = Loss(cause, last_seen_s)
@@ -569,7 +569,7 @@ class PairKeeper:
         if self._is_starved(pair, primary, standby):
             return "neither host can reach its storage"
         loss = self._host_losses.get(pair)
-        is_primary_given_up = loss is not None and loss.cause is not Cause.STORAGE_LESS
+        is_primary_given_up = loss is not None and loss.cause is not FailoverCause.STORAGE_LESS
         needs_takeover = is_primary_given_up or _is_down(pair)
         if needs_takeover and self._is_stranded(pair, standby):
             return _STRANDED
@@ -577,7 +577,7 @@ class PairKeeper:
 
     def _take_from_standby(self, pair: Pair, primary: Host, standby: Host) -> None:
         """Restart a VM that its standby has got from the home array, and cannot resume."""
-        self._host_losses[pair] = Loss(Cause.STORAGE_LESS, pair.stranded_s)
+        self._host_losses[pair] = Loss(FailoverCause.STORAGE_LESS, pair.stranded_s)
         with self.core.store.transaction():
             self.agents.copies.mark(primary, pair.vm)
             self._record_end(pair)
@@ -694,7 +694,7 @@ class PairKeeper:
     def _fail_over(self, pair: Pair, host: Host) -> None:
         """Have a VM restarted that was lost with ``host``."""
         seen_s = self.core.inventory.last_seen_s(host)
-        loss = self._host_losses.pop(pair, None) or Loss(Cause.HALTED, seen_s)
+        loss = self._host_losses.pop(pair, None) or Loss(FailoverCause.HALTED, seen_s)
         if pair.vm.host is host:
             since_s = min(loss.last_seen_s, pair.down_s)
             self.availability.fail_over(host, loss.cause, since_s, [pair.vm])

@@ -19,7 +19,7 @@ from cluster.roles.vrm.agents.stale_copies import StaleCopies
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hibernation.clients import ImageOrderClient
-from cluster.roles.vrm.inventory.failover_log import Cause, Loss
+from cluster.roles.vrm.inventory.failover_log import FailoverCause, Loss
 from cluster.roles.vrm.inventory.image_orders import (
     AWAKE,
     CANCELLED,
@@ -116,7 +116,7 @@ class ImageProcedure:
 
     # Losses
 
-    def host_lost(self, vm: Vm, cause: Cause, last_seen_s: float) -> None:
+    def host_lost(self, vm: Vm, cause: FailoverCause, last_seen_s: float) -> None:
         """Have the array decide about ``vm``, because the host of its order was lost."""
         order = self.orders.open_for(vm)
         if order is not None and order.host is not None:
@@ -127,7 +127,7 @@ class ImageProcedure:
     def handle_host_restart(self, host: Host) -> None:
         """Record the loss of ``host``: a new incarnation holds no VMs of the last."""
         for order in self.orders.active_on(host):
-            self.host_lost(order.vm, Cause.HALTED, self.core.inventory.last_seen_s(host))
+            self.host_lost(order.vm, FailoverCause.HALTED, self.core.inventory.last_seen_s(host))
 
     async def _record_awake(self, vm: Vm) -> None:
         """Record the epoch of a VM that woke after its host had been judged dead."""
@@ -262,7 +262,7 @@ class ImageProcedure:
         """Apply an outcome, with all consequences in one transaction."""
         vm, host = order.vm, order.place
         loss = self._losses.pop(order, None) or Loss(
-            Cause.HALTED, self.core.inventory.last_seen_s(host)
+            FailoverCause.HALTED, self.core.inventory.last_seen_s(host)
         )
         vm.being_fenced = False
         with self.core.store.transaction():

@@ -18,7 +18,7 @@ from cluster.roles.vrm.hosts.evacuation import Evacuation
 from cluster.roles.vrm.hosts.host_vms import HostVms
 from cluster.roles.vrm.hosts.membership import HostMembership
 from cluster.roles.vrm.hosts.shutdown import VmShutdown
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host
 from cluster.roles.vrm.migration.reunion import Reunion
 from cluster.roles.vrm.pools.departures import PoolDepartures
@@ -321,7 +321,7 @@ class HostOperations:
         # A shutdown that a restart of the VRM has interrupted would stop its VM again.
         while any(vm.awaits_resume or vm.recovering for vm in shut_down_with(self.core, host)):
             await self.core.clock.sleep(self.core.interval_s)
-        if count := self.host_power.availability.restart_shut_down(host, Cause.POWERED_OFF):
+        if count := self.host_power.availability.restart_shut_down(host, FailoverCause.POWERED_OFF):
             left += f"; HA will restart {format_count(count, 'VM')}"
         return f"is off{left}"
 
@@ -348,7 +348,7 @@ class HostOperations:
             for vm in shut_down_with(self.core, host):
                 note_shutdown_with_host(self.core, vm, Stop.MAINTENANCE)
         else:
-            self.host_power.availability.restart_shut_down(host, Cause.HALTED)
+            self.host_power.availability.restart_shut_down(host, FailoverCause.HALTED)
 
     async def _reboot(self, host: Host, vms: VmsOfHost, task: Task) -> str:
         left = ""

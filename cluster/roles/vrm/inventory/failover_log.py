@@ -20,7 +20,7 @@ GAVE_UP = "gave-up"
 KIND = "vm.failover"
 
 
-class Cause(StrEnum):
+class FailoverCause(StrEnum):
     """Reason why a VM was taken from its host."""
 
     DEAD = "dead"
@@ -35,7 +35,7 @@ class Cause(StrEnum):
 class Loss:
     """Loss of a host, with its last sign of life."""
 
-    cause: Cause
+    cause: FailoverCause
     last_seen_s: float
 
 
@@ -49,7 +49,7 @@ class Failover(VmRecord):
 
     from_host: Host
     to_host: Host | None
-    cause: Cause
+    cause: FailoverCause
     last_seen_s: float  # last sign of life of the guest or its host: a report, a renewal, power
     detected_s: float
     fenced_s: float = NOT_YET  # every array has answered, and every lease has ended
@@ -92,11 +92,11 @@ class FailoverLog(History[Failover, tuple[str, str]]):
         self._restarted: dict[int, Failover] = {}  # by the number of the VM
         #: Seconds of each phase, of the failovers that ended in this run of the VRM.
         self.spent_s = dict.fromkeys(_PHASES, 0.0)  # Prometheus counts from the first scrape on
-        totals = ((cause.value, end) for cause in Cause for end in (RUNNING, GAVE_UP))
+        totals = ((cause.value, end) for cause in FailoverCause for end in (RUNNING, GAVE_UP))
         super().__init__(store, inventory, tasks, totals)
 
     def start(
-        self, vm: Vm, from_host: Host, cause: Cause, last_seen_s: float, incarnation: int
+        self, vm: Vm, from_host: Host, cause: FailoverCause, last_seen_s: float, incarnation: int
     ) -> Failover:
         """Add a failover of ``vm``, which was lost with an ``incarnation`` of ``from_host``."""
         failover = Failover(
@@ -118,8 +118,8 @@ class FailoverLog(History[Failover, tuple[str, str]]):
         """Move the last sign of life to the instant at which the host lost its power."""
         if powered_until_s > failover.detected_s or failover.is_backdated:
             return  # the VM was lost for another reason before
-        if failover.cause is Cause.STORAGE_LESS:
-            failover.cause, failover.last_seen_s = Cause.DEAD, powered_until_s
+        if failover.cause is FailoverCause.STORAGE_LESS:
+            failover.cause, failover.last_seen_s = FailoverCause.DEAD, powered_until_s
         failover.last_seen_s = max(failover.last_seen_s, powered_until_s)
         self._table.put(failover)
 
@@ -136,8 +136,8 @@ class FailoverLog(History[Failover, tuple[str, str]]):
         """
         for each in self._records.values():
             ours = each.from_host is host and each.incarnation == host.incarnation
-            if ours and each.cause is Cause.STORAGE_LESS and each.detected_s > silent_s:
-                each.cause = Cause.DEAD
+            if ours and each.cause is FailoverCause.STORAGE_LESS and each.detected_s > silent_s:
+                each.cause = FailoverCause.DEAD
                 self._table.put(each)
 
     def start_attempt(self, failover: Failover) -> None:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc.v1 import waits_pb2 as pb
 from cluster.rpc.waits import wait_from_message, wait_to_message
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 
 #: Beginning of a declared wait that counts from the first time that it is declared.
@@ -24,7 +24,7 @@ _SAME_S = 1.0
 _CHANGES = "wait_changes"
 
 #: A VM, a cause and a subject.
-_Key = tuple[str, Cause, str]
+_Key = tuple[str, WaitCause, str]
 
 
 class WaitLog:
@@ -48,7 +48,7 @@ class WaitLog:
     def open(self) -> list[tuple[int, Wait]]:
         return list(self._open.values())
 
-    def find(self, vm: str, cause: Cause, subject: str) -> Wait | None:
+    def find(self, vm: str, cause: WaitCause, subject: str) -> Wait | None:
         """Return such a wait, if it is open."""
         found = self._open.get((vm, cause, subject))
         return found[1] if found else None
@@ -117,5 +117,5 @@ def _differ(old: Wait, new: Wait) -> bool:
     return not all(math.isclose(*pair, abs_tol=_SAME_S / 2) for pair in times_s)
 
 
-def _words(wait: Wait) -> list[tuple[Cause, str, str]]:
+def _words(wait: Wait) -> list[tuple[WaitCause, str, str]]:
     return [(it.cause, it.subject, it.detail) for it in (wait.as_step(), *wait.then)]

@@ -14,7 +14,7 @@ from cluster.roles.vrm.management.manager_vms import ManagerVms
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.rpc.errors import MANAGEMENT_DOWN
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 
 #: Kind of the event and the alarm.
@@ -78,7 +78,7 @@ class ManagementSwitch:
         """
         outage = self.vms.expected_outage(returns_s)
         from_s, due_s = outage or (FIRST_SEEN, math.inf)
-        wait = Wait("", Cause.MANAGEMENT, "", from_s, due_s=due_s)
+        wait = Wait("", WaitCause.MANAGEMENT, "", from_s, due_s=due_s)
         if self.faults.reasons():
             return replace(wait, due_s=math.inf, detail=self.why_down())
         if outage is None or due_s < self._core.clock.now():

@@ -29,7 +29,7 @@ from cluster.roles.vrm.agents.client import PATIENCE, AgentError, AgentUnavailab
 from cluster.roles.vrm.agents.owners import Owners
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.failover_log import Cause, Loss
+from cluster.roles.vrm.inventory.failover_log import FailoverCause, Loss
 from cluster.roles.vrm.inventory.history import UNDER_WAY
 from cluster.roles.vrm.inventory.migration_log import GIVES_WAY, Migration
 from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
@@ -131,7 +131,7 @@ class MigrationProcedure:
                 self.core.tasks.set_mode(migration.task, "")
                 raise
 
-    def source_lost(self, vm: Vm, cause: Cause, last_seen_s: float) -> None:
+    def source_lost(self, vm: Vm, cause: FailoverCause, last_seen_s: float) -> None:
         """Have the array decide on the owner of ``vm``, because its source was lost."""
         migration = self.core.migrations.active(vm)
         assert migration is not None
@@ -142,7 +142,7 @@ class MigrationProcedure:
         last_seen_s = self.core.inventory.last_seen_s(host)
         for migration in self.core.migrations.under_way():
             if migration.source is host:
-                self.source_lost(migration.vm, Cause.HALTED, last_seen_s)
+                self.source_lost(migration.vm, FailoverCause.HALTED, last_seen_s)
 
     # The procedure
 
@@ -340,7 +340,7 @@ class MigrationProcedure:
             if destination.has_lost(migration.destination_incarnation):
                 self.core.operations.end(operation)
                 last_seen_s = self.core.inventory.last_seen_s(destination)
-                self.availability.fail_over(destination, Cause.DEAD, last_seen_s, [vm])
+                self.availability.fail_over(destination, FailoverCause.DEAD, last_seen_s, [vm])
             else:
                 self.core.operations.observe(vm, _state_on(destination))
         self.agents.copies.discard(source)
@@ -383,7 +383,7 @@ class MigrationProcedure:
         """Fence and restart a VM that was lost, with the incomplete copy at the destination."""
         vm, source = migration.vm, migration.source
         loss = self._losses.pop(
-            migration, Loss(Cause.HALTED, self.core.inventory.last_seen_s(source))
+            migration, Loss(FailoverCause.HALTED, self.core.inventory.last_seen_s(source))
         )
         with self.core.store.transaction():
             self.core.inventory.assignments.drop_expected(vm, migration.target)

@@ -6,7 +6,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.networks.host_sync import HostSync
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.networks.port_states import PortStates
 from fusion.networks.switching.config import NetworkConfig
@@ -83,4 +83,6 @@ class PortWatch:
             if vm.works or vm.state is VmState.UNKNOWN:  # on a host that is cut off
                 is_stale = self._sync.is_out_of_sync(vm.host)
                 detail = first.clause + (" on a host that is out of sync" if is_stale else "")
-                waits.append(Wait(vm.name, Cause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail))
+                waits.append(
+                    Wait(vm.name, WaitCause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail)
+                )

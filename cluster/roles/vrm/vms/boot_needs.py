@@ -22,7 +22,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.v1.common_pb2 import GUEST_FAULT_AWAITS_NEEDS, GUEST_FAULT_MISSED_NEEDS
 from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.vms.boot_needs import NeedMatcher, cycles_among, format_cycle, format_needs
 
@@ -57,7 +57,9 @@ class BootNeeds:
         self._is_check_due = False
         #: Needs for which guests gave up before a restart of the VRM, by the name of the VM.
         open_waits = (wait for _, wait in self.core.waits.open())
-        self._missed = {it.vm: it.subject for it in open_waits if it.cause is Cause.MISSED_NEEDS}
+        self._missed = {
+            it.vm: it.subject for it in open_waits if it.cause is WaitCause.MISSED_NEEDS
+        }
         hooks.host_ready.follow(self._note_registration)
         hooks.swept.follow(self._check)
         hooks.declare_waits.follow(self._declare_waits)
@@ -149,13 +151,13 @@ class BootNeeds:
         for vm in waiting:
             held = self._held[vm]
             # It has waited for the last need from the beginning, whichever others it has lacked.
-            wait = Wait(vm.name, Cause.BOOT_NEEDS, format_needs(held.lacking), held.since_s)
+            wait = Wait(vm.name, WaitCause.BOOT_NEEDS, format_needs(held.lacking), held.since_s)
             waits.append(replace(wait, detail=cycle_of.get(vm.name, "")))
         for vm, held in self._held.items():
             if vm.guest_fault == GUEST_FAULT_MISSED_NEEDS and vm.works:
                 needs = format_needs(held.lacking) or self._missed.get(vm.name)
                 needs = needs or format_needs(vm.spec.boot_needs) or "other VMs"
-                waits.append(Wait(vm.name, Cause.MISSED_NEEDS, needs, held.since_s))
+                waits.append(Wait(vm.name, WaitCause.MISSED_NEEDS, needs, held.since_s))
 
     def _cycles_among(self, waiting: Iterable[Vm]) -> dict[str, str]:
         """Return the clause on its cycle for each VM that is in one."""

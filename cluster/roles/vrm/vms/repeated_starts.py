@@ -19,7 +19,7 @@ from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.roles.vrm.vms.starter import StartFailure
 from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restarts import back_off_s
 from fusion.vms.states import VmState
@@ -71,7 +71,7 @@ class RepeatedStarts:
         due = (it for it in self._pending.values() if it.is_due() and not _boots(it.vm))
         for start in (start for start in due if start.refusal):
             name = start.vm.name
-            waits.append(Wait(name, Cause.NO_HOST, name, FIRST_SEEN, detail=start.refusal))
+            waits.append(Wait(name, WaitCause.NO_HOST, name, FIRST_SEEN, detail=start.refusal))
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         now_s = self.core.clock.now()

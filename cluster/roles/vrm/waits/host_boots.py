@@ -18,7 +18,7 @@ from cluster.roles.vrm.waits.site_power import SitePowerWatch
 from cluster.runtime.power import Power
 from fusion.arrays import places
 from fusion.errors import FusionError
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
@@ -127,7 +127,7 @@ class HostBoots:
                 ready_s[host] = reset_s + host.spec.boot_s
         last = sorted(ready_s, key=ready_s.__getitem__)[votes - 1]
         is_later = ready_s[last] > restored_s
-        return (Step(Cause.HOST_BOOT, last.name, until_s=ready_s[last]),) if is_later else ()
+        return (Step(WaitCause.HOST_BOOT, last.name, until_s=ready_s[last]),) if is_later else ()
 
     def poll_power(self) -> None:
         inventory = self._core.inventory

@@ -12,7 +12,7 @@ from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.waits.host_boots import Boot, HostBoots
 from fusion.base.names import format_names
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.restart_plan import RestartPlan, Starter, why_no_ha
@@ -87,7 +87,7 @@ class HostWaits:
         if plan.starter is Starter.OPERATOR:
             return absence.followed_by(no_ha.as_step())
         # HA would have started it on another host by now, unless there is none.
-        if absence.cause is Cause.HOST_DOWN and not self.is_bound(vm):
+        if absence.cause is WaitCause.HOST_DOWN and not self.is_bound(vm):
             return no_ha.followed_by(*plan.delays, *plan.start)
         return absence
 
@@ -102,7 +102,7 @@ class HostWaits:
 
     def with_boot_of_pool(self, wait: Wait) -> Wait:
         """Return the block of a pool as a wait for the boot of its hosts, if it lacks no others."""
-        if wait.cause is not Cause.POOL_BLOCKED:
+        if wait.cause is not WaitCause.POOL_BLOCKED:
             return wait
         datacenter = self._core.inventory.datacenter
         names = datacenter.pools[wait.subject].hosts
@@ -113,21 +113,21 @@ class HostWaits:
             return _for_boot(wait.vm, hosts.booting[-1])
         # The pool notices the return of a host at its next renewal.
         recent_s = self._core.clock.now() - 2 * datacenter.renewal_s
-        boots = (self._core.waits.find(wait.vm, Cause.HOST_BOOT, name) for name in names)
+        boots = (self._core.waits.find(wait.vm, WaitCause.HOST_BOOT, name) for name in names)
         return next((replace(it, then=()) for it in boots if it and it.due_s >= recent_s), wait)
 
     def _without_ha(self, vm: Vm, lost_s: float) -> Wait | None:
         no_ha = why_no_ha(vm.spec, self._core.inventory.cluster(vm.spec.cluster))
         if no_ha is None:
             return None
-        return Wait(vm.name, Cause.HA_OFF, vm.name, lost_s, other_key=no_ha.key)
+        return Wait(vm.name, WaitCause.HA_OFF, vm.name, lost_s, other_key=no_ha.key)
 
     def _absence(self, vm: Vm, hosts: Candidates) -> Wait | None:
         """Return the wait of ``vm`` for one of ``hosts``; None if they are there."""
         since_s = hosts.last_report_s if hosts.last_report_s >= 0 else FIRST_SEEN
         if hosts.without_quorum and not hosts.usable:
             names = format_names([host.name for host in hosts.without_quorum], 3)
-            return Wait(vm.name, Cause.NO_QUORUM, names, since_s)
+            return Wait(vm.name, WaitCause.NO_QUORUM, names, since_s)
         if hosts.booting and not hosts.usable:
             return _for_boot(vm.name, hosts.booting[0]).followed_by(
                 *self._after_resets(vm.spec.cluster)
@@ -139,7 +139,7 @@ class HostWaits:
             is_down = False
         if not is_down:
             return None
-        return Wait(vm.name, Cause.HOST_DOWN, _own_host(vm), since_s, detail=_why_no_other(vm))
+        return Wait(vm.name, WaitCause.HOST_DOWN, _own_host(vm), since_s, detail=_why_no_other(vm))
 
     def _survey_named(self, *names: str) -> Candidates:
         return self._survey([*filter(None, map(self._core.inventory.known_host, names))])
@@ -182,7 +182,7 @@ def _own_host(vm: Vm) -> str:
 
 
 def _for_boot(vm: str, boot: Boot) -> Wait:
-    return Wait(vm, Cause.HOST_BOOT, boot.host.name, boot.from_s, due_s=boot.due_s)
+    return Wait(vm, WaitCause.HOST_BOOT, boot.host.name, boot.from_s, due_s=boot.due_s)
 
 
 def _why_no_other(vm: Vm) -> str:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.waits.host_waits import HostWaits
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import expected_return_s
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restart_plan import RestartPlan
@@ -36,7 +36,7 @@ def with_management(
             returns_s[vm.name] = _works_from_s(core, restarted[vm], on_own_host[vm])
         elif vm in restarted:
             returns_s[vm.name] = math.inf
-        elif own := [wait for wait in waits[vm] if wait.cause is not Cause.NO_NETWORK]:
+        elif own := [wait for wait in waits[vm] if wait.cause is not WaitCause.NO_NETWORK]:
             returns_s[vm.name] = expected_return_s(own)
     management = core.hooks.management_wait(returns_s) if restarted else None
     if management is None:
@@ -51,11 +51,11 @@ def with_management(
 
 
 def _on_own_host(vm: Vm, plan: RestartPlan, waits: Sequence[Wait], hosts: HostWaits) -> list[Wait]:
-    others = (wait for wait in waits if wait.cause is not Cause.HOST_BOOT)
+    others = (wait for wait in waits if wait.cause is not WaitCause.HOST_BOOT)
     return [*others, *(wait.followed_by(*plan.start) for wait in hosts.for_own_host(vm))]
 
 
 def _works_from_s(core: Core, plan: RestartPlan, waits: Sequence[Wait]) -> float:
     """Return when a VM works that is started after ``waits``, ahead of all other VMs."""
-    ready_s = max((wait.end_before(Cause.QUEUE) for wait in waits), default=-math.inf)
+    ready_s = max((wait.end_before(WaitCause.QUEUE) for wait in waits), default=-math.inf)
     return max(ready_s, core.clock.now()) + plan.boot_s

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import expected_return_s
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
@@ -26,7 +26,7 @@ def with_needs(waits: Sequence[Wait], inventory: Inventory, now_s: float) -> lis
         expected = for_needs.get(wait.vm)
         if expected is None:
             return wait
-        if wait.cause is Cause.BOOT_NEEDS:
+        if wait.cause is WaitCause.BOOT_NEEDS:
             return replace(wait, due_s=max(expected.due_s, now_s))
         is_coming = wait.leads_to_boot and bool(expected.subject)
         return wait.followed_by(expected.as_step()) if is_coming else wait
@@ -42,7 +42,7 @@ class _NeedsOutlook:
         self._vms = inventory.catalog.by_name
         self._waits: dict[str, list[Wait]] = {}
         for wait in waits:
-            if wait.cause is not Cause.NO_NETWORK:  # behind a closed port, a guest meets needs
+            if wait.cause is not WaitCause.NO_NETWORK:  # behind a closed port, a guest meets needs
                 self._waits.setdefault(wait.vm, []).append(wait)
         self._returns_s = {vm: expected_return_s(own) for vm, own in self._waits.items()}
         self._vms_of = NeedMatcher(self._vms).vms_of
@@ -66,7 +66,7 @@ class _NeedsOutlook:
                 return self._with_cycles(found)
 
     def _present_wait(self, vm: str) -> Wait | None:
-        return next((wait for wait in self._waits[vm] if wait.cause is Cause.BOOT_NEEDS), None)
+        return next((wait for wait in self._waits[vm] if wait.cause is WaitCause.BOOT_NEEDS), None)
 
     def _begins_s(self, vm: str) -> float:
         """Return the end of its boot; infinite if it has none that a timer brings about."""
@@ -95,7 +95,7 @@ class _NeedsOutlook:
         """Return its wait after a boot that ends at ``from_s``; without a subject if none lacks."""
         lacking = [need for need in self._needs_of(vm) if met_s[need] > from_s]
         due_s = max((met_s[need] for need in lacking), default=from_s)
-        wait = Wait(vm, Cause.BOOT_NEEDS, format_needs(lacking), from_s)
+        wait = Wait(vm, WaitCause.BOOT_NEEDS, format_needs(lacking), from_s)
         timeout_s = self._vms[vm].spec.boot_needs_timeout_s
         if timeout_s and due_s >= from_s + timeout_s:
             return replace(wait, detail=f"it will give up after {format_span(timeout_s)}")

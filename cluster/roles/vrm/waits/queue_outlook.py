@@ -12,7 +12,7 @@ from cluster.roles.vrm.availability.restart_steps import RestartSteps
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.waits.host_waits import Candidates, HostWaits
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restart_plan import PRIORITY_TIMEOUT_S
 from fusion.policy.availability.restarts import rank
@@ -31,7 +31,7 @@ def with_turns(
         ready_s = {
             vm: max(now_s, *map(_queued_s, own))
             for vm, own in of_cluster.items()
-            if any(wait.leads_to(Cause.QUEUE) for wait in own)
+            if any(wait.leads_to(WaitCause.QUEUE) for wait in own)
             and not any(wait.needs_operator for wait in own)
         }
         starts_s = {}
@@ -108,22 +108,24 @@ class _Turns:
 
 def _queued_s(wait: Wait) -> float:
     """Return the instant from which only other restarts keep the VM of ``wait`` waiting."""
-    return wait.end_before(Cause.QUEUE) if wait.has_timer else math.inf
+    return wait.end_before(WaitCause.QUEUE) if wait.has_timer else math.inf
 
 
 def _boot_ends_s(waits: Mapping[Vm, Sequence[Wait]]) -> dict[Vm, float]:
     """Return the VMs that HA has started, and that still hold a boot slot."""
     restarted = ((vm, wait) for vm, own in waits.items() if vm.failing_over for wait in own)
-    return {vm: wait.due_s for vm, wait in restarted if wait.cause is Cause.GUEST_BOOT}
+    return {vm: wait.due_s for vm, wait in restarted if wait.cause is WaitCause.GUEST_BOOT}
 
 
 def _with_turn(wait: Wait, starts_s: float | None, queue_s: float) -> Wait:
-    if wait.cause is Cause.QUEUE and starts_s is not None:
+    if wait.cause is WaitCause.QUEUE and starts_s is not None:
         detail = wait.detail if starts_s < math.inf else "higher-priority VMs can't start yet"
         return replace(wait, due_s=starts_s, detail=detail)
-    if not wait.leads_to(Cause.QUEUE):
+    if not wait.leads_to(WaitCause.QUEUE):
         return wait
-    steps = (replace(it, lasts_s=queue_s) if it.cause is Cause.QUEUE else it for it in wait.then)
+    steps = (
+        replace(it, lasts_s=queue_s) if it.cause is WaitCause.QUEUE else it for it in wait.then
+    )
     return wait.with_steps(tuple(steps))
 
 

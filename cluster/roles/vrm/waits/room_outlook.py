@@ -12,7 +12,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.waits.host_waits import Candidates, HostWaits
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.failover_room import all_turns, without_hosts
@@ -60,7 +60,7 @@ class RoomOutlook:
         for vm in (vm for vm, own in waits.items() if vm.pair is None and _awaits_only_timers(own)):
             if plan_of(self.core, vm).starter is Starter.HA:
                 # A booting host counts only if the VM waits for it.
-                awaits_boot = any(wait.cause is Cause.HOST_BOOT for wait in waits[vm])
+                awaits_boot = any(wait.cause is WaitCause.HOST_BOOT for wait in waits[vm])
                 key = hosts.of_cluster(vm.spec.cluster), awaits_boot
             else:
                 key = hosts.own(vm), True
@@ -81,7 +81,7 @@ class RoomOutlook:
         if not (lacking and standby):
             return lacking
         slowest = max(standby, key=lambda host: host.spec.boot_s)
-        boot = Step(Cause.HOST_BOOT, slowest.name, slowest.spec.boot_s)
+        boot = Step(WaitCause.HOST_BOOT, slowest.name, slowest.spec.boot_s)
         return dict.fromkeys(lacking, boot) | self._without_room(vms, (*available, *standby))
 
     def _without_room(self, vms: Sequence[Vm], available: Sequence[Host]) -> dict[Vm, Step]:
@@ -118,14 +118,14 @@ class RoomOutlook:
 
 def _awaits_only_timers(waits: Sequence[Wait]) -> bool:
     """Return whether a start will follow, and hosts reach the arrays for it now."""
-    has_start = any(wait.cause is not Cause.GUEST_BOOT and wait.leads_to_boot for wait in waits)
-    lacks_array = any(wait.cause is Cause.ARRAY_BOOT for wait in waits)
+    has_start = any(wait.cause is not WaitCause.GUEST_BOOT and wait.leads_to_boot for wait in waits)
+    lacks_array = any(wait.cause is WaitCause.ARRAY_BOOT for wait in waits)
     return has_start and not lacks_array and all(wait.has_timer for wait in waits)
 
 
 def _ending_with(wait: Wait, step: Step) -> Wait:
     """Return ``wait`` with ``step`` before its start. A step without an end replaces the queue."""
-    of_start = (Cause.QUEUE, Cause.GUEST_BOOT)
+    of_start = (WaitCause.QUEUE, WaitCause.GUEST_BOOT)
     delays = (it for it in wait.then if it.cause not in of_start)
-    kept = of_start if step.cause is Cause.HOST_BOOT else (Cause.GUEST_BOOT,)
+    kept = of_start if step.cause is WaitCause.HOST_BOOT else (WaitCause.GUEST_BOOT,)
     return replace(wait, then=(*delays, step, *(it for it in wait.then if it.cause in kept)))

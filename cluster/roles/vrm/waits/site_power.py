@@ -13,7 +13,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.runtime.power import Power, PowerCut, SitePower
 from fusion.errors import FusionError
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 
 #: Heartbeat intervals within which power control has to answer.
@@ -44,7 +44,7 @@ class SitePowerWatch:
 
     def with_boot(self, wait: Wait) -> Wait:
         """Return a wait for an array as one for its boot, if that is why it does not answer."""
-        boot = self._boots.get(wait.subject) if wait.cause is Cause.NO_STORAGE else None
+        boot = self._boots.get(wait.subject) if wait.cause is WaitCause.NO_STORAGE else None
         if boot is None:
             return wait
         from_s, due_s = boot
@@ -54,7 +54,7 @@ class SitePowerWatch:
         # Hosts and the VRM notice the return of the array at their next renewal.
         if self._core.clock.now() > due_s + 2 * self._core.inventory.datacenter.renewal_s:
             return wait
-        return replace(wait, cause=Cause.ARRAY_BOOT, from_s=from_s, due_s=due_s)
+        return replace(wait, cause=WaitCause.ARRAY_BOOT, from_s=from_s, due_s=due_s)
 
     def poll(self) -> None:
         may_boot = any(array.name in self._heartbeats.unanswered for array in self._arrays)
@@ -95,6 +95,6 @@ class SitePowerWatch:
         self.cut_ended_s = max(ended_s, self.cut_ended_s)
         if ended_s > store.counter(_CUT_ENDED_MS) / 1e3 + _SAME_CUT_S:
             with store.transaction():
-                wait = Wait("", Cause.SITE_DOWN, site, now_s - cut.began_ago_s, ended_s)
+                wait = Wait("", WaitCause.SITE_DOWN, site, now_s - cut.began_ago_s, ended_s)
                 self._core.waits.add(wait)
                 store.set_counter(_CUT_ENDED_MS, round(ended_s * 1e3))

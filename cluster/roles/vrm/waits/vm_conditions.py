@@ -10,7 +10,7 @@ from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.waits.host_boots import HostBoots
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.guest_waits import thin_datastores
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
@@ -45,7 +45,7 @@ class VmConditions:
     def _note_given_up(self, vm: Vm) -> None:
         """Record an order without a length: nobody here waits for the VM any longer."""
         now_s = self._core.clock.now()
-        self._core.waits.add(Wait(vm.name, Cause.ORDER, vm.name, now_s, now_s))
+        self._core.waits.add(Wait(vm.name, WaitCause.ORDER, vm.name, now_s, now_s))
 
     def declare_waits(self, waits: list[Wait]) -> None:
         waits += filter(None, map(self._wait_of, self._vms_not_running()))
@@ -98,7 +98,7 @@ class VmConditions:
 
     def _wait_of(self, vm: Vm) -> Wait | None:
         if vm.held == HOLD_CAUSE_SPACE and vm.state is not VmState.UNKNOWN and vm.host is not None:
-            return Wait(vm.name, Cause.DATASTORE_FULL, thin_datastores(vm.spec), FIRST_SEEN)
+            return Wait(vm.name, WaitCause.DATASTORE_FULL, thin_datastores(vm.spec), FIRST_SEEN)
         is_needed_boot = vm.state in _BOOTING and vm.name in self._needed
         returns_with_host = is_shut_down_with_host(self._core, vm)
         is_of_interest = (
@@ -114,16 +114,20 @@ class VmConditions:
         is_suspended = vm.paused or vm.state is VmState.HIBERNATING
         if is_suspended or (vm.desired is Desired.STOPPED and not is_new):
             # The stop of a failed guest is the work of its setting, and not of an operator.
-            failure = self._core.waits.find(vm.name, Cause.GUEST_FAULT, vm.name)
+            failure = self._core.waits.find(vm.name, WaitCause.GUEST_FAULT, vm.name)
             if failure is not None and vm.spec.on_guest_fault is GuestFaultResponse.STOP:
                 return failure
-            return Wait(vm.name, Cause.ORDER, vm.name, FIRST_SEEN, then=self._steps_after_order(vm))
+            return Wait(
+                vm.name, WaitCause.ORDER, vm.name, FIRST_SEEN, then=self._steps_after_order(vm)
+            )
         return None
 
     def _boot_of(self, vm: Vm) -> Wait:
-        known = self._core.waits.find(vm.name, Cause.GUEST_BOOT, vm.name)
+        known = self._core.waits.find(vm.name, WaitCause.GUEST_BOOT, vm.name)
         from_s = known.from_s if known else self._core.clock.now()
         boot_s = vm.spec.limited_boot_s * self._core.inventory.disk_use.of(vm.number).slowness
         is_orderly_reboot = vm.operation is not None and vm.operation.action is VmAction.REBOOT
         shutdown_s = vm.spec.shutdown_s if is_orderly_reboot and not vm.guest_fault else 0.0
-        return Wait(vm.name, Cause.GUEST_BOOT, vm.name, from_s, due_s=from_s + shutdown_s + boot_s)
+        return Wait(
+            vm.name, WaitCause.GUEST_BOOT, vm.name, from_s, due_s=from_s + shutdown_s + boot_s
+        )

@@ -11,7 +11,7 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Skip
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.health.host_vms import unwatched_vms
 
@@ -25,18 +25,23 @@ _SUSPENDED = 3.0
 
 #: Causes that the VRM does not see, or only afterwards.
 _NEVER_OPEN = (
-    Cause.TAKEOVER,
-    Cause.MEMBER_TAKEOVER,
-    Cause.ARRAY_TAKEOVER,
-    Cause.SITE_RECOVERY,
-    Cause.SITE_DOWN,
-    Cause.VRM_DOWN,
-    Cause.NO_MAJORITY,
-    Cause.NO_ANSWER,
+    WaitCause.TAKEOVER,
+    WaitCause.MEMBER_TAKEOVER,
+    WaitCause.ARRAY_TAKEOVER,
+    WaitCause.SITE_RECOVERY,
+    WaitCause.SITE_DOWN,
+    WaitCause.VRM_DOWN,
+    WaitCause.NO_MAJORITY,
+    WaitCause.NO_ANSWER,
 )
 
 #: Causes that have nothing to do with the host of a VM.
-_OF_THE_VM = (Cause.GUEST_FAULT, Cause.DATASTORE_FULL, Cause.MISSED_NEEDS, Cause.ORDER)
+_OF_THE_VM = (
+    WaitCause.GUEST_FAULT,
+    WaitCause.DATASTORE_FULL,
+    WaitCause.MISSED_NEEDS,
+    WaitCause.ORDER,
+)
 
 
 class WaitWatch:
@@ -104,17 +109,17 @@ class WaitWatch:
         was_away = self.outdated_since_s() is not None
         with core.store.transaction():
             if was_away:
-                core.waits.add(Wait("", Cause.VRM_DOWN, "", self._looked_s, now_s))
+                core.waits.add(Wait("", WaitCause.VRM_DOWN, "", self._looked_s, now_s))
             known_until_s = self._looked_s if was_away else now_s
             core.waits.update(declared, now_s, known_until_s)
-            if was_away or any(wait.cause is not Cause.ORDER for wait in declared):
+            if was_away or any(wait.cause is not WaitCause.ORDER for wait in declared):
                 core.store.set_counter(_LOOKED_MS, math.floor(now_s * 1e3))
         self._is_restarted = False
         self._looked_s = now_s
 
     def count_open(self) -> dict[tuple[str], int]:
         """Return the number of open waits of each cause. Zeros let a graph return to its base."""
-        counts = {(cause.value,): 0 for cause in Cause if cause not in _NEVER_OPEN}
+        counts = {(cause.value,): 0 for cause in WaitCause if cause not in _NEVER_OPEN}
         for _, wait in self._core.waits.open():
             counts[wait.cause.value,] += 1
         return counts

@@ -9,7 +9,7 @@ from cluster.roles.agent.agent import Agent
 from cluster.roles.agent.black_boxes.recorder import Recorder
 from cluster.roles.vrm.availability.black_box_log import KEPT
 from cluster.roles.vrm.availability.black_boxes import LostBlackBoxes
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.telemetry.black_boxes.journal import Source, copies_in
 from cluster.telemetry.black_boxes.rows import Document, row_at
@@ -51,7 +51,9 @@ class BlackBoxes(Invariant):
             losses = [box.copy.loss for box in log.of(host)]
             named = any(failover.number in loss.failovers for loss in losses)
             # Only an incarnation that is on record has a box, and old losses are removed.
-            expected = failover.cause is Cause.DEAD and failover.incarnation and len(losses) < KEPT
+            expected = (
+                failover.cause is FailoverCause.DEAD and failover.incarnation and len(losses) < KEPT
+            )
             if expected and not named:
                 report(host, text=f"failover {failover.number} from {host} has no black box")
 

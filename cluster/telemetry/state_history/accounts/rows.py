@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from cluster.telemetry.state_history.source import Row, end_of, fault_row, written
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.silences import with_ends
@@ -28,7 +28,7 @@ def wait_row(wait: Wait) -> Row:
 def wait_of(row: Row) -> Wait:
     return Wait(
         vm=row["vm"],
-        cause=Cause(row["cause"]),
+        cause=WaitCause(row["cause"]),
         subject=row["subject"],
         from_s=row["began"],
         to_s=end_of(row["ended"]),
@@ -72,7 +72,7 @@ def account_row(outage: OutageAccount, facts: Facts, outlooks: Sequence[Row]) ->
     }
 
 
-def phase_row(cause: Cause, text: str, from_s: float, to_s: float, weight: float = 1.0) -> Row:
+def phase_row(cause: WaitCause, text: str, from_s: float, to_s: float, weight: float = 1.0) -> Row:
     """Return a phase in which the share ``weight`` of the users had no answers."""
     return {
         "cause": cause.value,

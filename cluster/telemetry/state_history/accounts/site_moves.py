@@ -18,7 +18,7 @@ from cluster.telemetry.state_history.sections.section import Channel, Patch
 from cluster.telemetry.state_history.source import Row
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.chaos.faults.kinds import Extent, spec_of
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.site_waits import with_site_waits
 from fusion.health.accounts.waits import Wait
@@ -70,7 +70,7 @@ class SiteMoves:
         due_s = now_s + max((self._boot_s.get(vm, 0.0) for vm in group["vms"]), default=0.0)
         for vm in group["vms"]:
             earlier = [wait.ended(now_s) for wait in self._recoveries.get(vm, ())]
-            wait = Wait(vm, Cause.SITE_RECOVERY, site, now_s, due_s=due_s)
+            wait = Wait(vm, WaitCause.SITE_RECOVERY, site, now_s, due_s=due_s)
             self._recoveries[vm] = [*earlier, wait]
 
     def _under_way(self) -> list[Wait]:

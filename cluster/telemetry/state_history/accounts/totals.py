@@ -12,7 +12,7 @@ from cluster.telemetry.metrics.outages import (
     OutageFigures,
 )
 from cluster.telemetry.state_history.source import Row, end_of
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind
 from fusion.spec import Datacenter
 
@@ -62,7 +62,7 @@ class AccountTotals:
         account = self._labels(row)
         if account in latest and latest[account].began_s > row["began"]:
             return
-        explained = (phase for phase in row["phases"] if phase["cause"] != Cause.NO_ANSWER)
+        explained = (phase for phase in row["phases"] if phase["cause"] != WaitCause.NO_ANSWER)
         first = next(explained, row["phases"][0])
         latest[account] = LatestOutage(
             account, first["cause"], first["text"], row["began"], end_of(row["ended"])

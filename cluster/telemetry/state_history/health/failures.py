@@ -10,7 +10,7 @@ from cluster.telemetry.state_history.health.losses import host_periods, together
 from cluster.telemetry.state_history.source import Row, Source, end_of, fault_of, written
 from cluster.telemetry.state_history.states import DOWN
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.faults import AFTER_INSTANT_S, AFTER_S, InjectedFault, likeliest_fault
 
 #: Failures that begin within this time are one. Addresses of the page name them by their second.
@@ -68,7 +68,7 @@ def _lost_hosts(source: Source) -> list[InjectedFault]:
 
 def _origin(account: Row, lost_hosts: Sequence[InjectedFault]) -> _Origin:
     subject: str = account["subject"]
-    if account["phases"][0]["cause"] == Cause.ORDER:
+    if account["phases"][0]["cause"] == WaitCause.ORDER:
         return subject
     from_s = account["began"]
     labels = [fault_of(account["fault"])] if account["fault"] else []

@@ -22,7 +22,7 @@ from cluster.telemetry.state_history.states import VmDisplayState
 from fusion.availability.services.outages import OutagePeriod
 from fusion.availability.services.spec import format_group
 from fusion.base.periods import joined
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.faults import likeliest_fault
 from fusion.units import format_count
@@ -95,10 +95,10 @@ def _is_given_up(failover: Row) -> bool:
 def _phases(failovers: Sequence[Row], from_s: float, to_s: float) -> Iterator[Row]:
     for failover in failovers:
         for cause, subject, end in (
-            (Cause.DETECTION, failover["from"], "detected"),
-            (Cause.FENCING, failover["from"], "fenced"),
+            (WaitCause.DETECTION, failover["from"], "detected"),
+            (WaitCause.FENCING, failover["from"], "fenced"),
             (None, "", "started"),
-            (Cause.GUEST_BOOT, failover["vm"], "running"),
+            (WaitCause.GUEST_BOOT, failover["vm"], "running"),
         ):
             end_s = min(end_of(failover[end]), end_of(failover["ended"]), to_s)
             if end_s <= from_s:
@@ -111,7 +111,9 @@ def _phases(failovers: Sequence[Row], from_s: float, to_s: float) -> Iterator[Ro
     if from_s >= to_s:
         return
     if failovers and _is_given_up(failovers[-1]):
-        yield phase_row(Cause.NO_ANSWER, f"the failover {failovers[-1]['outcome']}", from_s, to_s)
+        yield phase_row(
+            WaitCause.NO_ANSWER, f"the failover {failovers[-1]['outcome']}", from_s, to_s
+        )
     else:
         yield _unknown("no response", from_s, to_s)
 
@@ -119,8 +121,8 @@ def _phases(failovers: Sequence[Row], from_s: float, to_s: float) -> Iterator[Ro
 def _of_unnamed_vms(losses: Sequence[Loss]) -> Iterator[Row]:
     for loss in losses:
         if loss.kind is LossKind.SITE:
-            text = Cause.SITE_DOWN.spec.words.format(loss.name)
-            phase = phase_row(Cause.SITE_DOWN, text, loss.from_s, loss.to_s)
+            text = WaitCause.SITE_DOWN.spec.words.format(loss.name)
+            phase = phase_row(WaitCause.SITE_DOWN, text, loss.from_s, loss.to_s)
             yield _row(loss.name, loss.name, [phase])
         elif loss.kind in (LossKind.FREEZE, LossKind.HOST):
             state = f"not responding on {loss.name}" if loss.name else "frozen"
@@ -130,7 +132,7 @@ def _of_unnamed_vms(losses: Sequence[Loss]) -> Iterator[Row]:
 
 
 def _unknown(state: str, from_s: float, to_s: float, weight: float = 1.0) -> Row:
-    return phase_row(Cause.NO_ANSWER, f"{state} ({_UNKNOWN})", from_s, to_s, weight)
+    return phase_row(WaitCause.NO_ANSWER, f"{state} ({_UNKNOWN})", from_s, to_s, weight)
 
 
 def _row(name: str, subject: str, phases: list[Row]) -> Row:

@@ -9,18 +9,22 @@ from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.formatting import format_period
-from fusion.health.accounts.causes import Cause, Ending
+from fusion.health.accounts.causes import Ending, WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.words import cause_rows, format_span, format_wait
 
 #: Style classes of the causes that a timer ends. Those that share one seldom meet in an outage.
 _STYLES = {
-    Cause.FENCING: "phase-1",
-    **dict.fromkeys((Cause.DETECTION, Cause.ISOLATION_DELAY, Cause.STORAGE_DELAY), "phase-2"),
-    **dict.fromkeys((Cause.QUEUE, Cause.START_DELAY), "phase-3"),
-    Cause.GUEST_BOOT: "phase-4",
-    **dict.fromkeys((Cause.MANAGEMENT, Cause.HOST_BOOT, Cause.SITE_RECOVERY), "phase-5"),
-    **dict.fromkeys((Cause.POOL_STALL, Cause.ARRAY_BOOT), "phase-6"),
+    WaitCause.FENCING: "phase-1",
+    **dict.fromkeys(
+        (WaitCause.DETECTION, WaitCause.ISOLATION_DELAY, WaitCause.STORAGE_DELAY), "phase-2"
+    ),
+    **dict.fromkeys((WaitCause.QUEUE, WaitCause.START_DELAY), "phase-3"),
+    WaitCause.GUEST_BOOT: "phase-4",
+    **dict.fromkeys(
+        (WaitCause.MANAGEMENT, WaitCause.HOST_BOOT, WaitCause.SITE_RECOVERY), "phase-5"
+    ),
+    **dict.fromkeys((WaitCause.POOL_STALL, WaitCause.ARRAY_BOOT), "phase-6"),
 }
 _BY_ENDING = {
     Ending.TIMER: "coming",
@@ -30,12 +34,12 @@ _BY_ENDING = {
 }
 
 OF_STORAGE = (
-    Cause.POOL_STALL,
-    Cause.POOL_BLOCKED,
-    Cause.DATASTORE_FULL,
-    Cause.NO_STORAGE,
-    Cause.ARRAY_TAKEOVER,
-    Cause.ARRAY_BOOT,
+    WaitCause.POOL_STALL,
+    WaitCause.POOL_BLOCKED,
+    WaitCause.DATASTORE_FULL,
+    WaitCause.NO_STORAGE,
+    WaitCause.ARRAY_TAKEOVER,
+    WaitCause.ARRAY_BOOT,
 )
 
 
@@ -71,9 +75,9 @@ def account_row(account: OutageAccount) -> Row:
     return Row(account.name, bars, format_span(account.lost_s))
 
 
-def key_of_causes(causes: Iterable[Cause]) -> list[Markup]:
+def key_of_causes(causes: Iterable[WaitCause]) -> list[Markup]:
     """Return the key to the colours of ``causes``."""
-    by_style: dict[str, list[Cause]] = {}
+    by_style: dict[str, list[WaitCause]] = {}
     for cause in dict.fromkeys(causes):
         by_style.setdefault(_style(cause), []).append(cause)
     return [key_entry(style, " or ".join(own)) for style, own in by_style.items()]
@@ -81,7 +85,7 @@ def key_of_causes(causes: Iterable[Cause]) -> list[Markup]:
 
 def storage_rows(run: Run) -> list[Row]:
     """Return a row for each pool, datastore or array for which any VM has waited."""
-    waits: dict[tuple[str, Cause], list[tuple[float, float]]] = {}
+    waits: dict[tuple[str, WaitCause], list[tuple[float, float]]] = {}
     for wait in run.waits:
         if wait.cause in OF_STORAGE:
             period = max(wait.from_s, 0.0), min(wait.to_s, run.lasted_s)
@@ -95,5 +99,5 @@ def storage_rows(run: Run) -> list[Row]:
     return [Row(subject, own) for subject, own in bars.items()]
 
 
-def _style(cause: Cause) -> str:
+def _style(cause: WaitCause) -> str:
     return _STYLES.get(cause, _BY_ENDING[cause.spec.ending])

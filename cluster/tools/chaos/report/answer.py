@@ -36,7 +36,7 @@ from fusion.chaos.experiment.spec import Comparison, PlannedFault
 from fusion.chaos.experiment.unseen_causes import unseen_causes
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.words import (
     cause_rows,
@@ -265,7 +265,7 @@ def _subjects(account: OutageAccount) -> set[str]:
     return {phase.wait.subject for phase in account.phases}
 
 
-def _causes(account: OutageAccount) -> set[tuple[Cause, str]]:
+def _causes(account: OutageAccount) -> set[tuple[WaitCause, str]]:
     return {(phase.cause, phase.wait.subject) for phase in account.phases}
 
 

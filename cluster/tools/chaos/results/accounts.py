@@ -13,7 +13,7 @@ from fusion.availability.guest_record.record import GuestRecord
 from fusion.base.periods import Period, without
 from fusion.chaos.experiment.evidence import Run
 from fusion.health.accounts.accounting import all_accounts
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.guest_waits import OF_DISKS
 from fusion.health.accounts.site_waits import with_site_waits
@@ -106,7 +106,7 @@ def _guests(run: Run, record: GuestRecord, zero_s: float) -> dict[str, list[Gues
 def _site_recoveries(run: Run) -> Iterator[Wait]:
     for recovery in run.site_takeovers:
         due_s = math.inf if recovery.problem else recovery.began_s + recovery.bound_s
-        wait = Wait("", Cause.SITE_RECOVERY, recovery.site, recovery.began_s, due_s=due_s)
+        wait = Wait("", WaitCause.SITE_RECOVERY, recovery.site, recovery.began_s, due_s=due_s)
         for step in recovery.steps:
             to_s = math.inf if step.answered_s is None else step.answered_s
             for vm in step.vms:

@@ -62,7 +62,7 @@ from fusion.chaos.experiment.service_outages import (
 )
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import FusionError
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.health.host_vms import is_part_of_host_failure, unwatched_vms
 from fusion.health.vm_fates.downtime import SiteGuests
@@ -183,7 +183,7 @@ def _of_guests(
 ) -> Run:
     """Return a run with only the evidence on outages of guests; ``failovers`` may be unknown."""
     record = guests[0].record
-    given_up = (it.vm for it in waits if it.cause is Cause.START_TIMEOUT and it.from_s >= 0)
+    given_up = (it.vm for it in waits if it.cause is WaitCause.START_TIMEOUT and it.from_s >= 0)
     recoveries = Recoveries(
         datacenter=observer.datacenter,
         record=record,

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Sequence
 
 from fusion.chaos.experiment.evidence import OrderOutcome, Run
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.health.host_vms import unwatched_vms
 from fusion.health.vm_fates.downtime import SiteGuests, VmDowntime, downtime_of, is_switched_off
@@ -40,7 +40,7 @@ def downtimes_in(
         procedures.setdefault(procedure.vm, []).append(procedure)
     given_up_s: dict[str, list[float]] = {}
     for wait in waits:
-        if wait.cause is Cause.ORDER:
+        if wait.cause is WaitCause.ORDER:
             given_up_s.setdefault(wait.vm, []).append(wait.from_s)
     deleted_s = {vm.spec.name: vm.deleted_s - sites[0].zero_s for vm in datacenter.vms}
     unwatched = unwatched_vms(datacenter)

@@ -10,7 +10,7 @@ from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
 from fusion.chaos.experiment.ordered_snapshots import growing_snapshots
 from fusion.chaos.experiment.spec import ROLL_HOSTS
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
@@ -45,7 +45,7 @@ class OrderedPhases:
         return replace(account, phases=phases, awaited=awaited)
 
     def _with_order(self, phase: Phase) -> Phase:
-        if phase.cause is Cause.DATASTORE_FULL:
+        if phase.cause is WaitCause.DATASTORE_FULL:
             return replace(phase, wait=_with_detail(phase.wait, self._snapshots_behind(phase.wait)))
         order = self._order_of(phase.wait)
         return replace(phase, order=order, wait=_with_detail(phase.wait, order))
@@ -56,7 +56,12 @@ class OrderedPhases:
         return f"growing snapshot of {some_of(growing)}" if growing else ""
 
     def _order_of(self, wait: Wait) -> str:
-        if wait.cause not in (Cause.ORDER, Cause.HOST_BOOT, Cause.GUEST_BOOT, Cause.SITE_RECOVERY):
+        if wait.cause not in (
+            WaitCause.ORDER,
+            WaitCause.HOST_BOOT,
+            WaitCause.GUEST_BOOT,
+            WaitCause.SITE_RECOVERY,
+        ):
             return ""
         slack_s = self._facts.slack_s
         for order in (*self._orders.get(wait.vm, ()), *self._orders.get("", ())):
@@ -68,11 +73,11 @@ class OrderedPhases:
 
     def _can_cause(self, order: OperatorRequest, wait: Wait) -> bool:
         command = order.command.name
-        if wait.cause is Cause.GUEST_BOOT:
+        if wait.cause is WaitCause.GUEST_BOOT:
             return command == _REBOOT and order.outcome is not OrderOutcome.FAILED
-        if wait.cause is Cause.HOST_BOOT:
+        if wait.cause is WaitCause.HOST_BOOT:
             return command == "host reboot" and order.host == wait.subject
-        if wait.cause is Cause.SITE_RECOVERY and command not in _OF_GROUPS:
+        if wait.cause is WaitCause.SITE_RECOVERY and command not in _OF_GROUPS:
             return False
         if command in _OF_HOSTS:
             return order.host == self._host_during(wait)

@@ -12,7 +12,7 @@ from dataclasses import replace
 from cluster.tools.survey.analysis.harm import Harm, TrialResult
 from cluster.tools.survey.analysis.outlook import Outlook
 from cluster.tools.survey.analysis.vm_fates import down_until
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates.fates import Until
 
 
@@ -31,7 +31,7 @@ def with_disk_timeouts(
     down_otherwise = outlook.broken(result.silent - after_passing_wait)
     needs_only_reboot = outlook.broken(after_passing_wait) - down_otherwise
     # These services need an operator however quick the repair is, and the trial has counted one.
-    left_off = result.vms_waiting_for(Cause.HA_OFF, Cause.VOLUME_LOST)
+    left_off = result.vms_waiting_for(WaitCause.HA_OFF, WaitCause.VOLUME_LOST)
     down_anyhow = outlook.broken(left_off | after_passing_wait)
     timed_out_in_trial = outlook.broken(result.timed_out)
 

@@ -37,7 +37,7 @@ from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.experiment.verdict import explain_unapplied
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.waits import Wait
 from fusion.health.vm_fates.fates import VmFate
@@ -308,13 +308,13 @@ class TrialResult:
     @property
     def lacks_room(self) -> bool:
         """Whether a VM found no host with room, or overfilled one."""
-        return bool(self.overfilled or self.vms_waiting_for(Cause.NO_ROOM))
+        return bool(self.overfilled or self.vms_waiting_for(WaitCause.NO_ROOM))
 
     def open_waits(self, vm: str) -> list[Wait]:
         """Return what ``vm`` waits for just before the repair."""
         return [it for it in self.waits.get(vm, ()) if it.from_s <= self.case.stuck_s < it.to_s]
 
-    def vms_waiting_for(self, *causes: Cause) -> set[str]:
+    def vms_waiting_for(self, *causes: WaitCause) -> set[str]:
         return {vm for vm, waits in self.waits.items() if any(it.cause in causes for it in waits)}
 
     def loses_data(self, service: str) -> bool:

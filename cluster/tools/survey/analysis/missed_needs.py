@@ -6,14 +6,14 @@ from dataclasses import replace
 
 from cluster.tools.survey.analysis.harm import TrialResult
 from cluster.tools.survey.analysis.outlook import Outlook
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.vms.boot_needs import NeedMatcher
 
 
 def with_missed_needs(result: TrialResult, outlook: Outlook) -> TrialResult:
     """Return ``result``, in which services that lack only such guests do not wait for a repair."""
     open_waits = (wait for vm in result.waits for wait in result.open_waits(vm))
-    given_up = {wait.vm for wait in open_waits if wait.cause is Cause.MISSED_NEEDS}
+    given_up = {wait.vm for wait in open_waits if wait.cause is WaitCause.MISSED_NEEDS}
     if not given_up:
         return result
     down = {fate.vm for fate in result.fates if fate.is_down} - given_up

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 
 from fusion.chaos.experiment.evidence import Run
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.accounts.waits import Wait
 from fusion.health.vm_fates.fates import FateKind, Until, VmFate
@@ -37,7 +37,7 @@ def fates_before_repair(
 
 def _awaits_operator(wait: Wait) -> bool:
     """Return whether a wait that has outlasted the repair is one that no repair ends."""
-    lacks_needs_for_good = wait.cause is Cause.BOOT_NEEDS and not wait.has_timer
+    lacks_needs_for_good = wait.cause is WaitCause.BOOT_NEEDS and not wait.has_timer
     return wait.cause.spec.needs_operator or lacks_needs_for_good
 
 

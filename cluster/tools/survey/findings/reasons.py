@@ -15,7 +15,7 @@ from cluster.tools.survey.findings.pool_reasons import PoolReasons
 from fusion.availability.services.spec import ServiceGroup
 from fusion.base.names import format_names, some_of
 from fusion.chaos.faults.kinds import FailureMode, PartyRole
-from fusion.health.accounts.causes import Cause, Ending
+from fusion.health.accounts.causes import Ending, WaitCause
 from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_causes, format_span, format_wait, main_phase
@@ -38,15 +38,15 @@ _OF_STARTS = (Sort.CYCLE, Sort.EARLY_START, Sort.START_ORDER, Sort.NEED)
 _ORDER = (RestartPriority.HIGH, RestartPriority.MEDIUM, RestartPriority.LOW)
 
 _OBSTACLES = (
-    Cause.POOL_STALL,
-    Cause.QUEUE,
-    Cause.MANAGEMENT,
-    Cause.HOST_BOOT,
-    Cause.NO_ROOM,
-    Cause.NO_QUORUM,
+    WaitCause.POOL_STALL,
+    WaitCause.QUEUE,
+    WaitCause.MANAGEMENT,
+    WaitCause.HOST_BOOT,
+    WaitCause.NO_ROOM,
+    WaitCause.NO_QUORUM,
 )
-_TAKEOVERS = (Cause.TAKEOVER, Cause.MEMBER_TAKEOVER)
-_WITHOUT_HOST = (Cause.NO_ROOM, Cause.NO_HOST, Cause.HOST_DOWN)
+_TAKEOVERS = (WaitCause.TAKEOVER, WaitCause.MEMBER_TAKEOVER)
+_WITHOUT_HOST = (WaitCause.NO_ROOM, WaitCause.NO_HOST, WaitCause.HOST_DOWN)
 
 
 class Reasons:
@@ -85,7 +85,7 @@ class Reasons:
         if harm.stay_down and (result.case.is_power_cut or _is_stuck_after_repair(last, result)):
             return _with_path(last, self._after_repair(result, last))
         account = replace(account, phases=tuple(phases))
-        waits_for_repair = bool(harm.stuck) and phases[-1].cause is not Cause.GUEST_BOOT
+        waits_for_repair = bool(harm.stuck) and phases[-1].cause is not WaitCause.GUEST_BOOT
         awaited = self._with_first_need(result, service, phases[-1])
         phase = awaited if waits_for_repair else _avoidable_phase(account)
         groups = self._outlook.dependencies.groups_of(service)
@@ -98,7 +98,7 @@ class Reasons:
         elif waits_for_repair:
             reason = self._with_group(result, group, self._until_repair(result, phase))
             reason = self._left_off(result, group, reason) if harm.stay_down else reason
-            if harm.needs_only_reboot and phase.cause is not Cause.MISSED_NEEDS:
+            if harm.needs_only_reboot and phase.cause is not WaitCause.MISSED_NEEDS:
                 reason = replace(reason, remedy="set disk_timeout longer than the wait for storage")
             elif harm.can_time_out:
                 timeout = (
@@ -128,7 +128,7 @@ class Reasons:
 
     def _overfilled_under(self, result: TrialResult, phase: Phase) -> list[str]:
         """Return the overfilled host of a VM that works, but doesn't answer in time."""
-        if phase.cause is not Cause.NO_ANSWER or phase.vm not in self._specs:
+        if phase.cause is not WaitCause.NO_ANSWER or phase.vm not in self._specs:
             return []
         return [host for host in result.overfilled if host == self._last_host(result, phase.vm)]
 
@@ -145,7 +145,7 @@ class Reasons:
     def _after_repair(self, result: TrialResult, phase: Phase) -> Reason:
         """Return why a service does not return by itself, although all parts are back."""
         reason = self._by_cause(result, phase.wait)
-        reason = replace(reason, autostart=phase.cause is Cause.HA_OFF)
+        reason = replace(reason, autostart=phase.cause is WaitCause.HA_OFF)
         cycle = "" if phase.wait.detail else reason.text
         return replace(reason, text=_joined(format_wait(phase.wait), cycle))
 
@@ -191,12 +191,12 @@ class Reasons:
         reasons = (self._of_wait(result, wait) for wait in waits.values())
         reason = min(reasons, key=lambda each: list(Sort).index(each.sort))
         if result.quorum.without_quorum and reason.text == str(result.quorum):
-            waits.pop(Cause.NO_QUORUM, None)  # the text names these hosts already
+            waits.pop(WaitCause.NO_QUORUM, None)  # the text names these hosts already
         return replace(reason, text=_joined(*map(format_wait, waits.values()), reason.text))
 
     def _of_wait(self, result: TrialResult, wait: Wait) -> Reason:
         """Return the sort of a wait at the place of its VM. Its text is only about that place."""
-        if wait.cause is Cause.POOL_BLOCKED:
+        if wait.cause is WaitCause.POOL_BLOCKED:
             return self._pools.block(result, wait.vm, wait.subject)
         spec = self._specs[wait.vm]
         reason = self._by_cause(result, wait)
@@ -205,7 +205,7 @@ class Reasons:
         if of_cluster := self._of_cluster(result, spec):
             return of_cluster
         if wait.cause in _WITHOUT_HOST or (
-            wait.cause is Cause.ISOLATED and reason.sort is Sort.OTHER
+            wait.cause is WaitCause.ISOLATED and reason.sort is Sort.OTHER
         ):
             return self._without_host(result, spec, reason)
         for _, failure in result.case.failures:
@@ -356,9 +356,9 @@ class Reasons:
         """Return the sort of an outage that ended before the repair, with a text on its place."""
         spec = self._specs[phase.vm]
         reason = self._by_cause(result, phase.wait)
-        if phase.cause is Cause.HOST_BOOT or reason.sort is Sort.HA:
+        if phase.cause is WaitCause.HOST_BOOT or reason.sort is Sort.HA:
             hosts = {phase.wait.subject, self._placement[spec.name]}
-            if phase.cause is Cause.HOST_BOOT and hosts.isdisjoint(result.quorum.reset):
+            if phase.cause is WaitCause.HOST_BOOT and hosts.isdisjoint(result.quorum.reset):
                 return Reason(Sort.STANDBY, spec.cluster)
             return self._of_cluster(result, spec) or reason
         if reason.sort is Sort.MANAGEMENT:
@@ -434,7 +434,11 @@ class Reasons:
 
 def _is_stuck_after_repair(phase: Phase, result: TrialResult) -> bool:
     """Return whether the start that follows the repair has gone wrong."""
-    is_of_start = phase.cause in (Cause.START_TIMEOUT, Cause.MISSED_NEEDS, Cause.BOOT_NEEDS)
+    is_of_start = phase.cause in (
+        WaitCause.START_TIMEOUT,
+        WaitCause.MISSED_NEEDS,
+        WaitCause.BOOT_NEEDS,
+    )
     return is_of_start and phase.from_s >= result.case.stuck_s
 
 

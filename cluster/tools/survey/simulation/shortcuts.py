@@ -6,7 +6,7 @@ from cluster.runtime.policies.loading import references
 from cluster.tools.survey.analysis.failures import has_disk_losses
 from cluster.tools.survey.analysis.harm import TrialMethod, TrialResult
 from fusion.availability.services.clients import EVERY_S
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter
 
@@ -20,7 +20,13 @@ LONGEST_HEARTBEAT_S = 1.0
 #: Time between the fence and the start of a VM from which it has waited for other restarts.
 _QUEUED_S = 1.0
 
-_FOR_HOSTS = (Cause.NO_ROOM, Cause.NO_HOST, Cause.NO_QUORUM, Cause.HOST_DOWN, Cause.HOST_BOOT)
+_FOR_HOSTS = (
+    WaitCause.NO_ROOM,
+    WaitCause.NO_HOST,
+    WaitCause.NO_QUORUM,
+    WaitCause.HOST_DOWN,
+    WaitCause.HOST_BOOT,
+)
 
 
 def quickest_method(datacenter: Datacenter) -> TrialMethod:

@@ -35,7 +35,7 @@ _REBOOT_S = 60.0
 
 
 @dataclass(frozen=True, eq=False)
-class Cause:
+class DowntimeCause:
     """Failures that cost ``service`` time: how often, and how many seconds in a year.
 
     ``each_s`` are possible costs of one of them, and ``rates`` those to which ``a_year`` is
@@ -60,9 +60,9 @@ class Cause:
 
 def causes_of(
     datacenter: Datacenter, measured: Sequence[MeasuredCost], shifts: Shifts = NO_SHIFTS
-) -> list[Cause]:
+) -> list[DowntimeCause]:
     """Return what costs services time. ``shifts`` are the effects of VMs that have moved."""
-    found: list[Cause] = []
+    found: list[DowntimeCause] = []
     outlook = Outlook(datacenter)
     for each in measured:
         if len(each.failures) == 1:
@@ -72,14 +72,16 @@ def causes_of(
     return [cause for cause in found if cause.seconds]
 
 
-def _single(outlook: Outlook, measured: MeasuredCost, shifts: Shifts) -> Iterator[Cause]:
+def _single(outlook: Outlook, measured: MeasuredCost, shifts: Shifts) -> Iterator[DowntimeCause]:
     [failure] = measured.failures
     harms = measured.harms_with(shifts.get(failure, ()))
     for rate in rates_of(outlook.datacenter, failure):
         often = rate.a_year * measured.equal
         costs = costs_of(outlook, measured, shifts, rate, repairs_s(rate))
         for service, each_s in costs.items():
-            yield Cause(service, str(failure), often, each_s, (rate,), harms[service].reason)
+            yield DowntimeCause(
+                service, str(failure), often, each_s, (rate,), harms[service].reason
+            )
 
 
 def costs_of(
@@ -178,7 +180,9 @@ def _heals_within_s(datacenter: Datacenter, failure: Failure) -> float:
     return max(datacenter.lease_s - datacenter.renewal_s, delay_s if is_cut else 0.0)
 
 
-def _pair(datacenter: Datacenter, measured: MeasuredCost, used: Set[str]) -> Iterator[Cause]:
+def _pair(
+    datacenter: Datacenter, measured: MeasuredCost, used: Set[str]
+) -> Iterator[DowntimeCause]:
     """Yield the cost of failures that meet by chance, and of hosts that fail together.
 
     A host takes along one of those that VMs can use: else a host without a purpose would make the
@@ -191,12 +195,12 @@ def _pair(datacenter: Datacenter, measured: MeasuredCost, used: Set[str]) -> Ite
     for one, other in product(rates_of(datacenter, first), rates_of(datacenter, second)):
         for service, harm in measured.harms.items():
             for term in pair_terms(one, other, harm, measured.equal, neighbours):
-                yield Cause(service, text, *term, harm.reason)
+                yield DowntimeCause(service, text, *term, harm.reason)
 
 
-def by_service(causes: Iterable[Cause]) -> defaultdict[str, list[Cause]]:
+def by_service(causes: Iterable[DowntimeCause]) -> defaultdict[str, list[DowntimeCause]]:
     """Return the causes of each service in their order."""
-    found = defaultdict[str, list[Cause]](list)
+    found = defaultdict[str, list[DowntimeCause]](list)
     for cause in causes:
         found[cause.service].append(cause)
     return found

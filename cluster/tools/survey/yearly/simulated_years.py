@@ -25,7 +25,7 @@ from cluster.tools.survey.yearly.drawn_failures import (
     failures_a_year,
 )
 from fusion.errors import Refused
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability.restart_plan import Stop, restart_plans
 from fusion.spec import Datacenter
 from fusion.units import format_duration
@@ -199,7 +199,7 @@ def _call_operator(running: OpenRun, drawn: Sequence[DrawnFailure], restart_s: f
 def _longest_cold_wait_s(datacenter: Datacenter) -> float:
     """Return the time that a cold start can add to the restarts after other failures."""
     plans = restart_plans(datacenter, Stop.POWER_CUT).values()
-    of_any_restart = Cause.HOST_BOOT, Cause.FENCING, Cause.GUEST_BOOT
+    of_any_restart = WaitCause.HOST_BOOT, WaitCause.FENCING, WaitCause.GUEST_BOOT
     return max((plan.lasts_s(without=of_any_restart) for plan in plans), default=0.0)
 
 

@@ -12,7 +12,7 @@ from enum import StrEnum
 from cluster.tools.survey.costs.rates import YEAR_S, rates_of
 from cluster.tools.survey.costs.sources import name_of
 from cluster.tools.survey.survey import Survey
-from cluster.tools.survey.yearly.causes import Cause, by_service, causes_of, costs_of
+from cluster.tools.survey.yearly.causes import DowntimeCause, by_service, causes_of, costs_of
 from cluster.tools.survey.yearly.drawn_failures import DrawnFailure
 from cluster.tools.survey.yearly.moves import Shifts, shifts_of
 from cluster.tools.survey.yearly.simulated_years import SimulatedYear
@@ -107,7 +107,7 @@ def verified(
 
 def judged(
     service: str,
-    causes: Sequence[Cause],
+    causes: Sequence[DowntimeCause],
     years: Sequence[SimulatedYear],
     of_drawn_s: float = 0.0,
     chance: float = FALSE_ALARM,

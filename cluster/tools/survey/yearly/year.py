@@ -16,7 +16,7 @@ from numpy.typing import NDArray
 
 from cluster.tools.survey.costs.pair_costs import ByRates
 from cluster.tools.survey.costs.rates import DRAWS, YEAR_S, Rate
-from cluster.tools.survey.yearly.causes import Cause
+from cluster.tools.survey.yearly.causes import DowntimeCause
 from fusion.base.seeds import generator
 
 Floats = NDArray[np.float64]
@@ -54,14 +54,14 @@ class Difference:
     high_s: float
 
 
-def year_of(service: str, causes: Sequence[Cause]) -> Year:
+def year_of(service: str, causes: Sequence[DowntimeCause]) -> Year:
     """Return the downtime of ``service`` in a year."""
     low_s, high_s = np.percentile(_average(service, causes), (5, 95))
     _, bad_s = lost_within(service, causes, YEAR_S)
     return Year(_expected_s(service, causes), float(low_s), float(high_s), bad_s)
 
 
-def high_with_s(service: str, causes: Sequence[Cause], more_s: ByRates) -> float:
+def high_with_s(service: str, causes: Sequence[DowntimeCause], more_s: ByRates) -> float:
     """Return the upper end of the interval if ``service`` lost ``more_s`` besides."""
     lost_s = _average(service, causes) + sum(
         it * _rate_factors(rates) for rates, it in more_s.items()
@@ -69,7 +69,9 @@ def high_with_s(service: str, causes: Sequence[Cause], more_s: ByRates) -> float
     return min(float(np.percentile(lost_s, 95)), YEAR_S)
 
 
-def difference(service: str, before: Sequence[Cause], after: Sequence[Cause]) -> Difference:
+def difference(
+    service: str, before: Sequence[DowntimeCause], after: Sequence[DowntimeCause]
+) -> Difference:
     """Return how much more time ``service`` loses in an average year with the causes ``after``."""
     more_s = _average(service, after) - _average(service, before)
     low_s, high_s = np.percentile(more_s, (5, 95))
@@ -79,7 +81,7 @@ def difference(service: str, before: Sequence[Cause], after: Sequence[Cause]) ->
 
 def lost_within(
     service: str,
-    causes: Sequence[Cause],
+    causes: Sequence[DowntimeCause],
     lasts_s: float,
     *,
     exact_rates: bool = False,
@@ -90,7 +92,7 @@ def lost_within(
     Failures occur by chance, and some last longer than others. In addition, rates are as uncertain
     as for an average year, unless they are ``exact_rates``.
     """
-    groups: dict[tuple[Rate, ...], list[Cause]] = {}
+    groups: dict[tuple[Rate, ...], list[DowntimeCause]] = {}
     for cause in causes:
         if cause.service == service:
             groups.setdefault(cause.rates, []).append(cause)
@@ -105,7 +107,10 @@ def lost_within(
 
 
 def _sums(
-    rng: np.random.Generator, counts: NDArray[np.int64], shares: Floats, group: Sequence[Cause]
+    rng: np.random.Generator,
+    counts: NDArray[np.int64],
+    shares: Floats,
+    group: Sequence[DowntimeCause],
 ) -> Floats:
     """Return the cost of ``counts`` failures of ``group``, each cause with its share of them."""
     costs_s = np.array([cause.each_s for cause in group])
@@ -120,12 +125,12 @@ def _sums(
     return found.astype(np.float64)
 
 
-def _expected_s(service: str, causes: Sequence[Cause]) -> float:
+def _expected_s(service: str, causes: Sequence[DowntimeCause]) -> float:
     seconds = sum(cause.seconds for cause in causes if cause.service == service)
     return min(seconds, YEAR_S)  # failures that overlap are counted twice
 
 
-def _average(service: str, causes: Sequence[Cause]) -> Floats:
+def _average(service: str, causes: Sequence[DowntimeCause]) -> Floats:
     """Return what ``service`` loses in an average year, for each draw of the unknown rates."""
     lost_s = np.zeros(DRAWS)
     for cause in causes:

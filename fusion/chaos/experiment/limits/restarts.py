@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from fusion.chaos.experiment.limits.question import Question
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.words import format_span
 
 #: Time that the election of a new HA master adds to a restart.
@@ -21,7 +21,7 @@ def lost_ha_master(question: Question) -> Iterator[str]:
     if election_s is None or not question.limits_outage_length:
         return
     for account, spare_s in question.margins:
-        restarts = [phase for phase in account.phases if phase.cause is Cause.FENCING]
+        restarts = [phase for phase in account.phases if phase.cause is WaitCause.FENCING]
         if restarts and spare_s < election_s and not account.is_open:
             host, more = restarts[0].wait.subject, format_span(election_s)
             yield f"If {host} is the HA master, restarts take up to {more} longer."
@@ -34,7 +34,7 @@ def sequential_autostarts(question: Question) -> Iterator[str]:
     run = question.run
     by_ha = {failover.vm for failover in run.recoveries if failover.to_host}
     with_autostart = {vm.spec.name for vm in question.site.vms if vm.spec.autostart} - by_ha
-    boots = (wait for wait in run.waits if wait.cause is Cause.HOST_BOOT)
+    boots = (wait for wait in run.waits if wait.cause is WaitCause.HOST_BOOT)
     host_of = {wait.vm: wait.subject for wait in boots if wait.vm in with_autostart}
     guests = Counter(host_of.values())
     asked = sorted({host for vm, host in host_of.items() if vm in question.vms})

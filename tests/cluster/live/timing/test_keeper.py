@@ -15,7 +15,7 @@ from cluster.live.timing import calendar, keeper, slowest
 from cluster.live.timing.calendar import Calendar
 from cluster.live.timing.keeper import TimeKeeper
 from cluster.live.timing.members import MemberKind
-from cluster.live.timing.page import Cause, TimePage
+from cluster.live.timing.page import PauseCause, TimePage
 from cluster.runtime import wall_clock
 from tests.support.launches.live_launch import becomes
 
@@ -99,7 +99,7 @@ def test_time_waits_for_a_member_that_is_behind(machine):
     machine.blocked = True
     assert machine.run(6.0) <= MOST_S
     report = machine.page.report
-    assert report.cause == Cause.BEHIND
+    assert report.cause == PauseCause.BEHIND
     assert machine.page.members.name(int(report.slowest)) == "cna-01"
     assert report.share == pytest.approx(0.43, abs=0.03)
 
@@ -154,7 +154,7 @@ def test_a_start_is_waited_for_and_is_no_sign_of_a_slow_machine(machine, monkeyp
     monkeypatch.setattr(os, "getloadavg", lambda: (0.5, 0.5, 0.5))
     machine.add(MemberKind.START, os.getpid())
     assert machine.run(100.0) <= MOST_S
-    assert (machine.page.report.cause, machine.page.report.share) == (Cause.STARTING, 1.0)
+    assert (machine.page.report.cause, machine.page.report.share) == (PauseCause.STARTING, 1.0)
     began_s = machine.now_s
     for _ in range(100):  # on a starved machine, patience does not run out
         machine.stall(0.9)
@@ -167,7 +167,7 @@ def test_time_waits_for_room_on_the_disk(machine, monkeypatch):
     with monkeypatch.context() as patch:
         patch.setattr(keeper, "has_room", lambda _: False)
         assert machine.run(10.0) <= MOST_S
-        assert machine.page.report.cause == Cause.DISK
+        assert machine.page.report.cause == PauseCause.DISK
     assert machine.run(2.0) > 1.5
 
 

@@ -32,7 +32,7 @@ from fusion.chaos.experiment.evidence import (
 from fusion.chaos.experiment.formatting import FigureKey, format_bound, format_count, format_share
 from fusion.chaos.experiment.reaction_times import alarmed_after_s, recovered_after_s
 from fusion.chaos.experiment.verdict import judge
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from tests.support.experiments import chaos_evidence
 from tests.support.experiments.chaos_evidence import GAP, HEALED_S, LASTS_S, LOST, STRUCK_S
@@ -295,7 +295,7 @@ class TestThePage:
 
     def test_has_one_lane_for_a_pool_that_stalled_many_vms(self) -> None:
         evidence = chaos_evidence.passed()
-        waits = tuple(Wait(vm, Cause.POOL_STALL, "tank", 20.0, 45.0) for vm in ("a", "b"))
+        waits = tuple(Wait(vm, WaitCause.POOL_STALL, "tank", 20.0, 45.0) for vm in ("a", "b"))
         words = told(replace(evidence, run=replace(evidence.run, waits=waits)))
         assert words.count("pool tank stalled, from 20s to 45s") == 1
 

@@ -7,7 +7,7 @@ import pytest
 
 from cluster import Datacenter
 from cluster.tools.fault_forecast.differences import differences
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from tests.support.availability.cold_starts import HOSTS, ONBOOT, estate, vm
 from tests.support.commands.exports import present_of
@@ -75,7 +75,7 @@ def test_a_forecast_repeats_the_return_that_is_under_way(state):
 @pytest.mark.parametrize(("later_s", "is_named"), [(8, False), (10, True)])
 def test_a_vm_that_returns_at_another_time_in_the_copy_is_named(later_s, is_named):
     with lab() as dc:
-        boot = Wait("web-1", Cause.GUEST_BOOT, "web-1", -10, due_s=100)
+        boot = Wait("web-1", WaitCause.GUEST_BOOT, "web-1", -10, due_s=100)
         now = replace(present_of(dc), waits=(boot,))
     copy = SimpleNamespace(services=(), wait_readings=[[replace(boot, due_s=100 + later_s)]])
     notes = list(differences(now, copy, stopped=()))

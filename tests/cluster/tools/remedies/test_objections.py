@@ -6,7 +6,7 @@ import pytest
 
 from cluster.tools.remedies.objections import harm_to_others, lasting_downtime, weaker_faults
 from fusion.chaos.experiment.evidence import ObservedFault, Run
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 
@@ -14,7 +14,9 @@ CRASH = ObservedFault("crash", "host_crash", ("h1", "h2"), (), 10.0, 60.0, obser
 
 
 def run(lost_s, kind=AccountKind.SERVICE, /, **of_fault):
-    phase = Phase(wait=Wait("db", Cause.QUEUE, "db", 0.0), from_s=0.0, to_s=lost_s, lost_s=lost_s)
+    phase = Phase(
+        wait=Wait("db", WaitCause.QUEUE, "db", 0.0), from_s=0.0, to_s=lost_s, lost_s=lost_s
+    )
     accounts = (OutageAccount(kind, "db", (phase,)),) if lost_s else ()
     return Run((), {}, faults=(replace(CRASH, **of_fault),), accounts=accounts)
 

@@ -18,7 +18,7 @@ from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.findings.reasons import QUEUED_S, Reasons
 from cluster.tools.survey.yearly.assumptions import assumptions_of
 from fusion.chaos.experiment.evidence import ObservedFailover
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.spec import Datacenter, Manager, Quorum
@@ -59,7 +59,7 @@ def failover(vm: str, to_host: str, *, lasts_s: float) -> ObservedFailover:
 def reason(
     datacenter: Datacenter,
     service: str,
-    causes: Cause | dict[Cause, float],
+    causes: WaitCause | dict[WaitCause, float],
     *failures: str,
     recoveries: Iterable[ObservedFailover] = (),
 ) -> Reason:
@@ -68,11 +68,11 @@ def reason(
     case = Case(tuple((FIRST_S, known[each]) for each in failures), 60.0)
     need, vms = ("any web-*", ("web-1", "web-2")) if service == "web" else ("all db", ("db",))
     via = ("data",) if service == "shop" else ()
-    is_stuck = isinstance(causes, Cause)
+    is_stuck = isinstance(causes, WaitCause)
     phases = []
     for cause, lost_s in ({causes: 60.0} if is_stuck else causes).items():
         from_s = phases[-1].to_s if phases else FIRST_S
-        wait = Wait(vms[0], cause, "san-1" if cause is Cause.NO_STORAGE else vms[0], from_s)
+        wait = Wait(vms[0], cause, "san-1" if cause is WaitCause.NO_STORAGE else vms[0], from_s)
         phases.append(
             Phase(wait=wait, from_s=from_s, to_s=from_s + lost_s, lost_s=lost_s, need=need, via=via)
         )
@@ -88,18 +88,18 @@ def test_an_array_that_loses_both_nodes(datacenter: Datacenter) -> None:
     paired = replace(datacenter, arrays=(replace(datacenter.arrays[0], standby=True),))
     tried = [str(each) for each in failures_of(paired, ()) if "array" in each.part.role]
     assert tried == ["array node san-1-a dies", "array node san-1-b dies"]
-    found = reason(paired, "data", Cause.NO_STORAGE, *tried)
+    found = reason(paired, "data", WaitCause.NO_STORAGE, *tried)
     assert (found.sort, found.about) == (Sort.ARRAY, "san-1")
 
 
 def test_no_room_since_a_vm_with_a_higher_priority_took_it(datacenter: Datacenter) -> None:
     taken = [failover("batch", "h3", lasts_s=15.0)]
-    found = reason(datacenter, "data", Cause.NO_ROOM, "host h1 dies", recoveries=taken)
+    found = reason(datacenter, "data", WaitCause.NO_ROOM, "host h1 dies", recoveries=taken)
     assert found.sort is Sort.PRIORITY
 
 
 def test_vms_that_replace_each_other_on_one_host(datacenter: Datacenter) -> None:
-    found = reason(datacenter, "web", Cause.NO_ROOM, "host h2 dies")
+    found = reason(datacenter, "web", WaitCause.NO_ROOM, "host h2 dies")
     assert found.sort is Sort.TOGETHER
     assert found.text == "all VMs in web-* are on host h2; no host has room for web-1"
 
@@ -107,7 +107,7 @@ def test_vms_that_replace_each_other_on_one_host(datacenter: Datacenter) -> None
 def test_no_rule_is_advised_if_the_other_host_would_lose_its_quorum(datacenter) -> None:
     clusters = tuple(replace(it, quorum=Quorum()) for it in datacenter.clusters)
     again = [failover("web-1", "h1", lasts_s=20.0)]
-    args = "web", {Cause.FENCING: 20.0}, "host h2 dies"
+    args = "web", {WaitCause.FENCING: 20.0}, "host h2 dies"
     for hosts, sort in ((2, Sort.NO_QUORUM), (3, Sort.TOGETHER)):
         site = replace(datacenter.with_hosts(datacenter.hosts[:hosts]), clusters=clusters)
         assert reason(site, *args, recoveries=again).sort is sort
@@ -126,7 +126,7 @@ def test_a_rule_is_advised_only_if_a_spread_survives(datacenter, group, sort, wo
     web = replace(web, needs=(replace(web.needs[0], **group),))
     site = replace(datacenter, services=(data, web, shop))
     again = [failover("web-1", "h3", lasts_s=20.0)]
-    found = reason(site, "web", {Cause.FENCING: 20.0}, "rack r1 loses power", recoveries=again)
+    found = reason(site, "web", {WaitCause.FENCING: 20.0}, "rack r1 loses power", recoveries=again)
     assert found.sort is sort
     assert words in remedy_for(found, site)
 
@@ -134,18 +134,18 @@ def test_a_rule_is_advised_only_if_a_spread_survives(datacenter, group, sort, wo
 @pytest.mark.parametrize(
     ("failures", "cause", "sort", "about"),
     [
-        ("array san-1 dies", Cause.NO_STORAGE, Sort.ARRAY, "san-1"),
-        ("datastore ds-1 is full", Cause.DATASTORE_FULL, Sort.ARRAY, "san-1"),
-        ("host h1 dies", Cause.NO_HOST, Sort.NO_HOST, "all db"),
-        ("host h1 dies", Cause.NO_ROOM, Sort.NO_ROOM, "all db"),
-        ("host h1 dies, VRM dies", Cause.VRM_DOWN, Sort.NO_VRM, "VRM"),
-        ("host h3 dies, VRM dies", Cause.NO_ANSWER, Sort.OTHER, "all db"),
-        ("host h3 dies, rack r1 loses power", Cause.HOST_DOWN, Sort.NONE_LEFT, "default"),
-        ("host h1 is isolated", Cause.ISOLATED, Sort.ISOLATION, "default"),
-        ("host h1 loses storage", Cause.NO_STORAGE, Sort.STORAGE_FAULT, "default"),
-        ("uplink h1.eth0 fails", Cause.NO_NETWORK, Sort.UPLINK, ""),
-        ("switch r1 fails", Cause.NO_NETWORK, Sort.SWITCH, "r1"),
-        ("VM db gets a wrong VLAN", Cause.NO_NETWORK, Sort.ALONE, ""),
+        ("array san-1 dies", WaitCause.NO_STORAGE, Sort.ARRAY, "san-1"),
+        ("datastore ds-1 is full", WaitCause.DATASTORE_FULL, Sort.ARRAY, "san-1"),
+        ("host h1 dies", WaitCause.NO_HOST, Sort.NO_HOST, "all db"),
+        ("host h1 dies", WaitCause.NO_ROOM, Sort.NO_ROOM, "all db"),
+        ("host h1 dies, VRM dies", WaitCause.VRM_DOWN, Sort.NO_VRM, "VRM"),
+        ("host h3 dies, VRM dies", WaitCause.NO_ANSWER, Sort.OTHER, "all db"),
+        ("host h3 dies, rack r1 loses power", WaitCause.HOST_DOWN, Sort.NONE_LEFT, "default"),
+        ("host h1 is isolated", WaitCause.ISOLATED, Sort.ISOLATION, "default"),
+        ("host h1 loses storage", WaitCause.NO_STORAGE, Sort.STORAGE_FAULT, "default"),
+        ("uplink h1.eth0 fails", WaitCause.NO_NETWORK, Sort.UPLINK, ""),
+        ("switch r1 fails", WaitCause.NO_NETWORK, Sort.SWITCH, "r1"),
+        ("VM db gets a wrong VLAN", WaitCause.NO_NETWORK, Sort.ALONE, ""),
     ],
 )
 def test_a_sort_follows_from_cause_and_place(datacenter, failures, cause, sort, about) -> None:
@@ -154,7 +154,7 @@ def test_a_sort_follows_from_cause_and_place(datacenter, failures, cause, sort, 
 
 
 def test_a_service_is_down_for_the_reason_of_the_one_that_it_needs(datacenter: Datacenter) -> None:
-    found = reason(datacenter, "shop", Cause.NO_STORAGE, "array san-1 dies")
+    found = reason(datacenter, "shop", WaitCause.NO_STORAGE, "array san-1 dies")
     assert (found.sort, found.text) == (Sort.ARRAY, "needs data: storage san-1 not responding")
 
 
@@ -162,7 +162,7 @@ def test_a_service_is_down_for_the_reason_of_the_one_that_it_needs(datacenter: D
     ("queued_s", "sort"), [(QUEUED_S - 0.1, Sort.TOGETHER), (QUEUED_S, Sort.QUEUE)]
 )
 def test_a_long_wait_before_a_restart_decides_the_sort(datacenter, queued_s, sort) -> None:
-    causes = {Cause.QUEUE: queued_s, Cause.GUEST_BOOT: 10.0}
+    causes = {WaitCause.QUEUE: queued_s, WaitCause.GUEST_BOOT: 10.0}
     again = [failover("web-1", "h3", lasts_s=40.0)]
     found = reason(datacenter, "web", causes, "rack r1 loses power", recoveries=again)
     assert found.sort is sort
@@ -171,11 +171,11 @@ def test_a_long_wait_before_a_restart_decides_the_sort(datacenter, queued_s, sor
 
 @pytest.mark.parametrize(
     ("cause", "failure"),
-    [(Cause.ISOLATED, "host h1 is isolated"), (Cause.NO_STORAGE, "host h1 loses storage")],
+    [(WaitCause.ISOLATED, "host h1 is isolated"), (WaitCause.NO_STORAGE, "host h1 loses storage")],
 )
 @pytest.mark.parametrize("change", [{"pinned_to": "h1"}, {"ha": False}])
 def test_no_response_of_the_cluster_alone_is_blamed_for_a_vm_that_cannot_leave(
-    datacenter: Datacenter, cause: Cause, failure: str, change: dict
+    datacenter: Datacenter, cause: WaitCause, failure: str, change: dict
 ) -> None:
     db, *others = datacenter.vms
     bound = replace(datacenter, vms=(replace(db, spec=replace(db.spec, **change)), *others))
@@ -187,8 +187,10 @@ def test_each_known_sort_of_weakness_has_a_remedy() -> None:
     assert {sort for sort in Sort if not REMEDIES[sort].advice} == {Sort.OTHER}
 
 
-@pytest.mark.parametrize("cause", Cause)
-def test_each_cause_is_told_in_the_words_of_accounts(datacenter: Datacenter, cause: Cause) -> None:
+@pytest.mark.parametrize("cause", WaitCause)
+def test_each_cause_is_told_in_the_words_of_accounts(
+    datacenter: Datacenter, cause: WaitCause
+) -> None:
     for causes in (cause, {cause: 20.0}):
         found = reason(datacenter, "data", causes, "host h1 dies")
         assert cause.spec.words.format("db", vm="db") in found.text.replace("san-1", "db")
@@ -196,7 +198,7 @@ def test_each_cause_is_told_in_the_words_of_accounts(datacenter: Datacenter, cau
 
 
 def test_no_network_is_blamed_without_evidence(datacenter: Datacenter) -> None:
-    args = "data", Cause.NO_ANSWER, "host h1 dies"
+    args = "data", WaitCause.NO_ANSWER, "host h1 dies"
     near, far = ([failover("db", host, lasts_s=15.0)] for host in ("h2", "h3"))
     assert reason(datacenter, *args, recoveries=far).sort is Sort.UNREACHABLE
     assert reason(datacenter, *args, recoveries=near).sort is Sort.OTHER
@@ -204,7 +206,9 @@ def test_no_network_is_blamed_without_evidence(datacenter: Datacenter) -> None:
 
 
 def test_no_rack_is_blamed_for_vms_that_wait_for_their_array(datacenter: Datacenter) -> None:
-    found = reason(datacenter, "web", Cause.NO_STORAGE, "rack r1 loses power", "array san-1 dies")
+    found = reason(
+        datacenter, "web", WaitCause.NO_STORAGE, "rack r1 loses power", "array san-1 dies"
+    )
     assert found.sort is Sort.ONE_ARRAY
     assert found.text.startswith("all VMs in web-* are on array san-1;")
 

@@ -21,7 +21,7 @@ from cluster.tools.survey.costs.rates import DEFAULTS, HOUR_S, YEAR_S, rates_of
 from cluster.tools.survey.costs.sources import name_of
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.yearly import simulated_years
-from cluster.tools.survey.yearly.causes import Cause
+from cluster.tools.survey.yearly.causes import DowntimeCause
 from cluster.tools.survey.yearly.drawn_failures import DrawnFailure, changes_of, draw_failures
 from cluster.tools.survey.yearly.simulated_years import SimulatedYear, Years, simulate_year
 from cluster.tools.survey.yearly.verification import Agreement, judged
@@ -138,7 +138,7 @@ def test_a_judgement_needs_enough_failures(
     tmp_path: Path, a_year: float, years: int, factor: float, agreement: Agreement
 ) -> None:
     rate = DEFAULTS[FaultKind.ARRAY_CRASH][0]
-    cause = Cause("web", "array dies", a_year, np.full(10, 600.0), (rate,), "")
+    cause = DowntimeCause("web", "array dies", a_year, np.full(10, 600.0), (rate,), "")
     drawn = draw_failures(_load(tmp_path, FILE), 1, 10 * YEAR_S)
     year = SimulatedYear(1, YEAR_S, drawn, {"web": factor * cause.seconds})
     found = judged("web", [cause], [year] * years)

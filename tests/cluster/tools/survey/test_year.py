@@ -16,7 +16,7 @@ from cluster.tools.survey.analysis.failures import failures_of
 from cluster.tools.survey.analysis.harm import FIRST_S, Harm
 from cluster.tools.survey.costs.rates import DEFAULTS, THE_FILE, YEAR_S
 from cluster.tools.survey.survey import MeasuredCost
-from cluster.tools.survey.yearly.causes import Cause, causes_of
+from cluster.tools.survey.yearly.causes import DowntimeCause, causes_of
 from cluster.tools.survey.yearly.year import Year, difference, lost_within, year_of
 from fusion.availability.services.outages import OutagePeriod
 from fusion.chaos.faults.distributions import Duration, Exponential, Fixed, LogNormal
@@ -55,7 +55,7 @@ def test_without_causes_nothing_is_lost() -> None:
     assert lost_within("shop", [], YEAR_S) == (0.0, 0.0)
 
 
-def deaths(harm: Harm, equal: int = 1) -> list[Cause]:
+def deaths(harm: Harm, equal: int = 1) -> list[DowntimeCause]:
     return causes_of(small_datacenter(), [measured(harm, "dies", equal)])
 
 
@@ -85,7 +85,7 @@ def test_two_designs_share_their_unknown_rates() -> None:
     assert found.high_s < 0.0  # and yet the second design is better for sure
 
 
-def of_shop(causes: list[Cause]) -> Year:
+def of_shop(causes: list[DowntimeCause]) -> Year:
     return year_of("shop", causes)
 
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from cluster.files.datacenter import load
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability.restart_plan import (
     Starter,
     Stop,
@@ -88,7 +88,7 @@ def test_the_steps_have_the_times_of_their_keys(site_with, of_vm, stop, steps, t
     plan = restart_plans(site_with(of_vm, "proxmox", array_boot=90), stop)["app"]
     assert ", ".join(f"{step.cause} {step.lasts_s:g}" for step in plan.steps) == steps
     assert plan.timeout_s == timeout_s
-    assert plan.lasts_s() - plan.lasts_s(without=[Cause.GUEST_BOOT]) == plan.boot_s == 20
+    assert plan.lasts_s() - plan.lasts_s(without=[WaitCause.GUEST_BOOT]) == plan.boot_s == 20
 
 
 @pytest.mark.parametrize(("priority", "queue_s"), [("high", 0), ("medium", 600)])

@@ -16,7 +16,7 @@ from cluster.roles.vrm.waits import watch
 from cluster.tools.chaos.results import accounts as of_runs
 from fusion.availability.services.outages import Outage
 from fusion.health.accounts.accounting import all_accounts, open_accounts
-from fusion.health.accounts.causes import Cause, Ending
+from fusion.health.accounts.causes import Ending, WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.history import History
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
@@ -118,16 +118,16 @@ def _timer_s(phase: Phase, facts: Facts) -> float | None:
     site = facts.datacenter
     needs = (need for service in site.services for need in service.needs)
     values_s = {
-        Cause.TAKEOVER: [need.takeover_s for need in needs if str(need) == phase.need],
-        Cause.MEMBER_TAKEOVER: [it.silence_s for it in site.guest_clusters],
-        Cause.DETECTION: [_detection_s(phase, site)],
-        Cause.FENCING: [site.lease_s],
-        Cause.ISOLATION_DELAY: [it.isolation_delay_s or 0.0 for it in site.clusters],
-        Cause.STORAGE_DELAY: [it.storage_fault_delay_s for it in site.clusters],
-        Cause.MANAGEMENT: [] if phase.wait.detail else [site.manager.takeover_s],
-        Cause.HOST_BOOT: [it.boot_s for it in site.hosts if it.name == phase.wait.subject],
-        Cause.GUEST_BOOT: [it.spec.boot_s for it in site.vms if it.spec.name == phase.vm],
-        Cause.POOL_STALL: [it.stall_s for it in site.pools.values()],
+        WaitCause.TAKEOVER: [need.takeover_s for need in needs if str(need) == phase.need],
+        WaitCause.MEMBER_TAKEOVER: [it.silence_s for it in site.guest_clusters],
+        WaitCause.DETECTION: [_detection_s(phase, site)],
+        WaitCause.FENCING: [site.lease_s],
+        WaitCause.ISOLATION_DELAY: [it.isolation_delay_s or 0.0 for it in site.clusters],
+        WaitCause.STORAGE_DELAY: [it.storage_fault_delay_s for it in site.clusters],
+        WaitCause.MANAGEMENT: [] if phase.wait.detail else [site.manager.takeover_s],
+        WaitCause.HOST_BOOT: [it.boot_s for it in site.hosts if it.name == phase.wait.subject],
+        WaitCause.GUEST_BOOT: [it.spec.boot_s for it in site.vms if it.spec.name == phase.vm],
+        WaitCause.POOL_STALL: [it.stall_s for it in site.pools.values()],
     }
     return max(values_s.get(phase.cause, ()), default=None)
 

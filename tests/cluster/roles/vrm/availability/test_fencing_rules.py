@@ -14,7 +14,7 @@ import pytest
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.fencing import Fencing
 from cluster.roles.vrm.availability.restart_delays import RestartDelays
-from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.simulated.time.clock import SimulatedClock
 from fusion.errors import FusionError
@@ -83,7 +83,7 @@ class Bench:
         self.meanwhile: Callable[[], object] = lambda: None  # during a start
         self.lost_s: dict[tuple[Host, int], float] = {}
         self.failover = SimpleNamespace(
-            vm=self.vm, from_host=LOST, to_host=None, incarnation=2, cause=Cause.DEAD,
+            vm=self.vm, from_host=LOST, to_host=None, incarnation=2, cause=FailoverCause.DEAD,
             fenced_s=80.0, placed_s=90.0, started_s=-1.0, ended=False, task=None, phases=tuple,
         )  # fmt: skip
         self._spawned: list[Any] = []
@@ -129,7 +129,7 @@ class Bench:
             in_virtual_time(work)
         return self.steps
 
-    def lose_host(self, cause: Cause = Cause.DEAD) -> list[str]:
+    def lose_host(self, cause: FailoverCause = FailoverCause.DEAD) -> list[str]:
         self.ha.fail_over(LOST, cause, 50.0, [self.vm])
         return self.run()
 
@@ -159,7 +159,7 @@ def test_a_vm_is_restarted_only_after_its_own_fencing(
 ) -> None:
     bench = Bench(**fields)
     others = [running_vm(2, being_fenced=True), running_vm(3, awaits_resume=True)]
-    bench.ha.fail_over(LOST, Cause.DEAD, 50.0, [*others, bench.vm])
+    bench.ha.fail_over(LOST, FailoverCause.DEAD, 50.0, [*others, bench.vm])
     assert bench.run() == steps
     assert not bench.vm.failing_over
 
@@ -175,10 +175,10 @@ def test_the_array_decides_on_a_vm_that_migrates_or_hibernates(
 
 
 @pytest.mark.parametrize(
-    ("cause", "events"), [(Cause.DEAD, [("gave-up", LOST)]), (Cause.ISOLATED, [])]
+    ("cause", "events"), [(FailoverCause.DEAD, [("gave-up", LOST)]), (FailoverCause.ISOLATED, [])]
 )
 def test_a_vm_without_volumes_is_given_up_unless_it_still_runs(
-    cause: Cause, events: list[Any]
+    cause: FailoverCause, events: list[Any]
 ) -> None:
     bench = Bench(**NO_VOLUMES)
     assert (bench.lose_host(cause), bench.events()) == ([], events)
@@ -193,7 +193,7 @@ def test_the_old_copy_is_unknown_until_it_is_fenced_and_then_discarded() -> None
     assert states == [VmState.UNKNOWN, VmState.STOPPED]
     assert bench.events() == [("fenced", LOST), ("running", NEXT)]
     bench.ha.copies.discard.assert_called_once_with(LOST)
-    bench.core.failovers.start.assert_called_once_with(bench.vm, LOST, Cause.DEAD, 50.0, 2)
+    bench.core.failovers.start.assert_called_once_with(bench.vm, LOST, FailoverCause.DEAD, 50.0, 2)
     bench.core.failovers.mark_fenced.assert_called_once()
     bench.core.failovers.correct_last_seen.assert_called_once_with(bench.failover, 51.0)
 
@@ -303,20 +303,20 @@ def test_a_vm_that_was_given_up_stays_lost_after_a_restart_of_the_vrm(
     [
         (
             {},
-            Cause.DEAD,
+            FailoverCause.DEAD,
             "storage san-1 no longer accepts writes",
             "after the loss of cna-1 (dead)",
         ),
         (
             TWO_ARRAYS,
-            Cause.GUEST_FAULT,
+            FailoverCause.GUEST_FAULT,
             "storage san-1 and san-2 no longer accept writes",
             "a guest fault",
         ),
     ],
 )
 def test_events_name_the_arrays_and_the_cause_of_a_failover(
-    fields: dict[str, Any], cause: Cause, fenced: str, running: str
+    fields: dict[str, Any], cause: FailoverCause, fenced: str, running: str
 ) -> None:
     bench = Bench(**fields)
     bench.failover.cause = cause

@@ -11,7 +11,7 @@ import pytest
 
 from cluster.live.actors.stores import LiveStores
 from cluster.roles.vrm.inventory import history as history_module
-from cluster.roles.vrm.inventory.failover_log import Cause, Failover, FailoverLog
+from cluster.roles.vrm.inventory.failover_log import Failover, FailoverCause, FailoverLog
 from cluster.roles.vrm.inventory.history import UNDER_WAY, WAITING
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.migration_log import Migration, MigrationLog
@@ -57,7 +57,7 @@ class Site:
         return vm
 
     def fail_over(self, vm: Vm) -> Failover:
-        return self.failovers.start(vm, self.inventory.hosts[0], Cause.DEAD, 1.0, 1)
+        return self.failovers.start(vm, self.inventory.hosts[0], FailoverCause.DEAD, 1.0, 1)
 
     def migrate(self, vm: Vm) -> Migration:
         settings = common_pb2.MigrationSettings()
@@ -78,7 +78,7 @@ def test_a_failover_survives_as_it_is(site: Site) -> None:
     read = site.failovers.open_for(site.inventory.vm("web"))
     assert read is not None and read is site.failovers.of_task(read.task)
     assert (read.from_host, read.to_host) == tuple(site.inventory.hosts)
-    assert (read.cause, read.outcome, read.attempts) == (Cause.DEAD, UNDER_WAY, 1)
+    assert (read.cause, read.outcome, read.attempts) == (FailoverCause.DEAD, UNDER_WAY, 1)
     assert read.task is site.tasks.find(failover.task.id)
     assert dict(read.phases()) == dict(failover.phases())
 
@@ -212,7 +212,7 @@ def test_a_snapshot_does_not_change_with_its_records(site: Site) -> None:
 
 def test_totals_have_every_key_from_the_start(site: Site) -> None:
     assert set(site.migrations.totals) == {"moved", "stayed", "cancelled"}
-    assert len(site.failovers.totals) == 2 * len(Cause)
+    assert len(site.failovers.totals) == 2 * len(FailoverCause)
     site.failovers.give_up(site.fail_over(site.vm("web")), "it is due to be stopped")
     assert site.failovers.totals["dead", "gave-up"] == 1
     assert sum(site.failovers.totals.values()) == 1
