@@ -11,7 +11,15 @@ import numpy as np
 
 from fusion.migration.bottlenecks import Bottleneck
 from fusion.migration.endpoints import Endpoint
-from fusion.migration.forecast import Course, Forecast, Guest, Piece, course_of, once_cost, path_of
+from fusion.migration.forecast import (
+    Course,
+    Guest,
+    Piece,
+    PrecopyForecast,
+    course_of,
+    once_cost,
+    path_of,
+)
 from fusion.migration.settings import MigrationSettings
 from fusion.migration.wire import Cost, Path
 from fusion.networks.shaping.max_min import share_links
@@ -43,7 +51,7 @@ class Ending(NamedTuple):
 
     place: int
     after_s: float
-    forecast: Forecast
+    forecast: PrecopyForecast
     bottleneck: Bottleneck
 
 
@@ -93,7 +101,7 @@ class _Running:
         self.path = path_of(transfer.settings, link_bytes_s, transfer.source.cores)
         self.bottleneck: Bottleneck | None = None
         #: None until the transfer has ended.
-        self.result: Forecast | None = None
+        self.result: PrecopyForecast | None = None
         #: Generator that yields each piece, and is sent the duration and the path that it had.
         self._course = _course(transfer)
         self._begin(next(self._course))
@@ -128,7 +136,7 @@ def _course(transfer: Transfer) -> Course:
     if transfer.left_bytes is None:
         return (yield from course_of(transfer.guest, transfer.settings))
     lasted_s, _ = yield Piece(transfer.once.times(transfer.left_bytes / transfer.once.wire_bytes))
-    return Forecast(lasted_s)
+    return PrecopyForecast(lasted_s)
 
 
 def _has_slots(transfer: Transfer, running: Sequence[Transfer]) -> bool:

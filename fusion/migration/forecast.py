@@ -20,7 +20,7 @@ PIECES = 64
 
 
 @dataclass(frozen=True, slots=True)
-class Forecast:
+class PrecopyForecast:
     """Expected course of a migration.
 
     ``duration_s`` ends when the guest runs again; ``rounds`` include the last. The migration
@@ -74,7 +74,7 @@ class Piece(NamedTuple):
 
 
 #: A migration yields its pieces. For each it receives the time that it took, and the path it had.
-Course: TypeAlias = Generator[Piece, tuple[float, Path], Forecast]
+Course: TypeAlias = Generator[Piece, tuple[float, Path], PrecopyForecast]
 
 
 def course_of(guest: Guest, settings: MigrationSettings) -> Course:
@@ -113,7 +113,7 @@ def rest(
     step: PrecopyStep,
     due: PageBatch,
     sent: Sent,
-) -> Forecast:
+) -> PrecopyForecast:
     """Return the expected rest of a migration during the round of ``step``.
 
     ``sent`` is the part of the round that is already sent, ``due`` the part that is not. ``ram``
@@ -129,14 +129,14 @@ def round_facts(sent: Sent, left: Cost, path: Path) -> RoundFacts:
     return RoundFacts(sent.duration_s, raw_bytes, left.raw_bytes, path.seconds(left), zero_bytes)
 
 
-def _followed(course: Course, path: Path) -> Forecast:
+def _followed(course: Course, path: Path) -> PrecopyForecast:
     """Return the result of ``course`` on a path that does not change."""
     try:
         piece = next(course)
         while True:
             piece = course.send((piece.seconds(path), path))
     except StopIteration as end:
-        found: Forecast = end.value
+        found: PrecopyForecast = end.value
         return found
 
 
@@ -171,7 +171,7 @@ class _Rounds:
             rounds, total = rounds + 1, total + last + devices
             downtime_s = last_s + devices_s + HANDOVER_S
             converges |= last_s <= self.settings.downtime_s
-        return Forecast(
+        return PrecopyForecast(
             duration_s=duration_s + downtime_s,
             rounds=rounds,
             raw_bytes=total.raw_bytes,

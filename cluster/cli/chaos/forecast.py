@@ -15,7 +15,7 @@ from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.text import paragraph
 from cluster.tools.fault_forecast.document import document_of
 from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
-from cluster.tools.fault_forecast.forecast import Forecast, forecast
+from cluster.tools.fault_forecast.forecast import FaultForecast, forecast
 from cluster.tools.fault_forecast.present import Present
 from cluster.tools.fault_forecast.running import read_running
 from fusion.availability.services.spec import format_group
@@ -54,7 +54,7 @@ def show_forecast(datacenter: str | None, wanted: Fault, *, json: bool) -> int:
     return ExitCode.DONE
 
 
-def show(found: Forecast) -> None:
+def show(found: FaultForecast) -> None:
     """Print a line for each VM and service."""
     lasts = format_duration(found.fault.lasts_s) if found.fault.lasts_s else "until healed"
     has_duration = found.fault.has_duration

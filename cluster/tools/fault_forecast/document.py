@@ -6,11 +6,11 @@ import math
 from typing import Any
 
 from cluster.tools.fault_forecast.effects import VmEffect
-from cluster.tools.fault_forecast.forecast import Forecast
+from cluster.tools.fault_forecast.forecast import FaultForecast
 from fusion.health.accounts.documents import account_to_json
 
 
-def document_of(found: Forecast) -> dict[str, Any]:
+def document_of(found: FaultForecast) -> dict[str, Any]:
     """Return the JSON document of a forecast. Times without an end are null."""
     fault = found.fault
     return {

@@ -9,7 +9,7 @@ import pytest
 from cluster.cli.chaos.forecast import show
 from cluster.tools.fault_forecast.document import document_of
 from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
-from cluster.tools.fault_forecast.forecast import Forecast
+from cluster.tools.fault_forecast.forecast import FaultForecast
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.health.accounts.causes import WaitCause
@@ -21,7 +21,7 @@ BOOT = Phase(
     wait=Wait("web-03", WaitCause.GUEST_BOOT, "web-03", 0, 12), from_s=0, to_s=12, lost_s=12
 )
 NO_ROOM = Phase(wait=Wait("db-03", WaitCause.NO_ROOM, "db-03", 0), from_s=0, to_s=60, lost_s=60)
-FOUND = Forecast(
+FOUND = FaultForecast(
     Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("cna-03",)),
     (
         VmEffect("web-03", "cna-03", "cna-05", 12.34, 12.4),
@@ -70,7 +70,7 @@ def test_times_without_an_end_are_null_in_json() -> None:
 def test_vms_that_stay_down_for_one_cause_share_a_line(capsys: pytest.CaptureFixture[str]) -> None:
     waits = [Wait(vm, WaitCause.HA_OFF, vm, 0) for vm in "abcdefghij"] + [NO_ROOM.wait]
     vms = tuple(VmEffect(it.vm, "h1", silent_s=INFINITE, waits=(it,)) for it in waits)
-    show(Forecast(Fault(FaultKind.HOST_CRASH, 0.0, 3.0, ("h1",)), vms, FOUND.services[:1]))
+    show(FaultForecast(Fault(FaultKind.HOST_CRASH, 0.0, 3.0, ("h1",)), vms, FOUND.services[:1]))
     *_, row, shared, own, service = capsys.readouterr().out.splitlines()
     assert "stays down" in row
     assert shared == "a, b, c, d, e and 5 more: no HA for these VMs (vms.ha)"

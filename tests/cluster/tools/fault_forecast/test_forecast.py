@@ -10,7 +10,7 @@ import pytest
 from cluster import Datacenter
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.simulated.chaos.injector import SimulatedInjector
-from cluster.tools.fault_forecast.forecast import Forecast, forecast
+from cluster.tools.fault_forecast.forecast import FaultForecast, forecast
 from cluster.tools.fault_forecast.present import ActiveFault
 from fusion.chaos.faults.kinds import FaultKind as K
 from fusion.chaos.faults.parameters import LinkCut
@@ -39,7 +39,7 @@ def restarts(there: Site) -> dict[str, float]:
     return {each.vm_name: each.running_s for each in there.world.run(asked()) if each.running_s > 0}
 
 
-def forecast_in(folder: Path, *faults: tuple[float, Fault], known: bool = True) -> Forecast:
+def forecast_in(folder: Path, *faults: tuple[float, Fault], known: bool = True) -> FaultForecast:
     """Begin ``faults`` after each other, at instants; return the forecast of the last one after
     comparing it with what happens.
     """
