@@ -11,7 +11,7 @@ from cluster.programs.supervisor import Supervisor
 from fusion.programs.facts import ListedVm
 
 
-class Inventory:
+class InventoryFollower:
     """Part that follows addresses of stopped VMs, void memory images, and deletions.
 
     A VM that a list lacks is either deleted, or younger than the list. The VRM gives numbers in

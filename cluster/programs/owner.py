@@ -6,7 +6,7 @@ import asyncio
 import math
 
 from cluster.programs.disks import Disks
-from cluster.programs.inventory import Inventory
+from cluster.programs.inventory import InventoryFollower
 from cluster.programs.messages import FromOwner
 from cluster.programs.network.switch import Switch
 from cluster.programs.server import Request
@@ -38,9 +38,9 @@ class Owner:
         if "impaired_hosts" in message:
             supervisor.part(Disks).set_impaired(message["impaired_hosts"])
         if "inventory" in message:
-            supervisor.part(Inventory).take([ListedVm(*vm) for vm in message["inventory"]])
+            supervisor.part(InventoryFollower).take([ListedVm(*vm) for vm in message["inventory"]])
         if "inventory_true_s" in message:
-            supervisor.part(Inventory).confirm(message["inventory_true_s"])
+            supervisor.part(InventoryFollower).confirm(message["inventory_true_s"])
         self._faults_sent_s = message.get("faults_sent_s", self._faults_sent_s)
 
     async def settle(self, request: Request) -> None:

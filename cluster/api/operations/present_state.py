@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 import grpc
 
 from cluster.api.connection import Connection
-from cluster.roles.faults.inventory import Inventory
+from cluster.roles.faults.inventory import InventoryClient
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.site_power import site_power_from_message
 from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, network_pb2, network_pb2_grpc
@@ -103,7 +103,7 @@ async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
             f"{fault.kind} can't be forecast because a simulation has no machines or Ray nodes; "
             "instead, forecast a host_crash of all hosts on that machine (see 'fusion host list')"
         )
-    await Inventory(connection.network).check_guests(fault)
+    await InventoryClient(connection.network).check_guests(fault)
     return fault
 
 
@@ -151,7 +151,7 @@ async def read(
             host_shutdowns=[task for task in tasks if task.kind in HOST_SHUTDOWNS],
             outages={outage.vm: outage for outage in last_outages if outage.is_open},
             outage_s=_outage_s(status, events),
-            active_nodes=await Inventory(network).active_nodes(pairs),
+            active_nodes=await InventoryClient(network).active_nodes(pairs),
         )
         found = await _with_power_and_waits(found, network)
         if pooled:

@@ -24,7 +24,7 @@ from fusion.units import format_count, format_size
 
 if TYPE_CHECKING:
     from cluster.files.importers.importing import Imported
-    from cluster.files.importers.inventory import Inventory
+    from cluster.files.importers.inventory import ImportedInventory
 
 #: Sentences that are printed on what a partial import shares with the rest.
 _MOST_SHARED = 8
@@ -324,7 +324,7 @@ def _assumed(decisive: Sequence[str], total: int) -> Iterator[str]:
         yield f"assumed: {format_count(others, noun)}; see the comments in the file, or use --json"
 
 
-def _summary(inventory: Inventory) -> str:
+def _summary(inventory: ImportedInventory) -> str:
     from cluster.files.importers.totals import totals
 
     found = totals(inventory)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm
+from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm
 from fusion.units import format_count
 
 #: Difference that is worth a sentence: as a share of a count, and of the capacity of the hosts.
@@ -16,7 +16,7 @@ from fusion.units import format_count
 _OF_COUNT, _OF_CAPACITY = 0.05, 0.1
 
 
-def differences(inventory: Inventory) -> Iterator[str]:
+def differences(inventory: ImportedInventory) -> Iterator[str]:
     """Yield a sentence for each sum of a cluster that differs much."""
     hosts: dict[Cluster, list[Host]] = {}
     vms: dict[Cluster, list[Vm]] = {}

@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm
+from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm
 from fusion.spec import MOST_MEMORY_RATIO
 from fusion.unknowns.spec import UnknownKind
 
 
-def make_room(inventory: Inventory, counted_bytes: Mapping[Vm, int]) -> None:
+def make_room(inventory: ImportedInventory, counted_bytes: Mapping[Vm, int]) -> None:
     """Let each running VM find a host. One that exceeds any overcommitment is stopped."""
     _start_hosts_of_pinned_vms(inventory)
     taken = Counter[Host]()
@@ -41,7 +41,7 @@ def make_room(inventory: Inventory, counted_bytes: Mapping[Vm, int]) -> None:
             )
 
 
-def _start_hosts_of_pinned_vms(inventory: Inventory) -> None:
+def _start_hosts_of_pinned_vms(inventory: ImportedInventory) -> None:
     """Start hosts that are about to enter maintenance mode, if a running VM cannot leave them."""
     for host, vms in inventory.running_vms_by_host().items():
         if not host.start and any(vm.is_pinned for vm in vms):
@@ -76,7 +76,11 @@ def _surely_fit(
 
 
 def _assign(
-    vm: Vm, hosts: Sequence[Host], taken: Counter[Host], needed_bytes: int, inventory: Inventory
+    vm: Vm,
+    hosts: Sequence[Host],
+    taken: Counter[Host],
+    needed_bytes: int,
+    inventory: ImportedInventory,
 ) -> None:
     """Put ``vm`` on the host that is then the least full."""
     possible = [it for it in hosts if _has_room(it, vm, taken[it] + needed_bytes)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.files.importers.host_memory import state_host_memory
 from cluster.files.importers.host_vms import mark_host_vms
-from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm, Volume
+from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm, Volume
 from cluster.files.importers.memory import fit_memory
 from cluster.files.importers.storage.pools import fit_pools
 from cluster.files.importers.storage.reach import (
@@ -26,7 +26,7 @@ _LEAST_VOLUME_BYTES = 1 << 20
 _LEAST_MEMORY_BYTES = int(GUEST_MEMORY.least)
 
 
-def fit(inventory: Inventory) -> None:
+def fit(inventory: ImportedInventory) -> None:
     """Decide where datastores are, and adjust VMs that fit on no host and datastores that are too
     small; remarks name each.
     """
@@ -56,7 +56,7 @@ def fit(inventory: Inventory) -> None:
             datastore.unknown.add(UnknownKind.ARRAY)
 
 
-def assume_defaults(inventory: Inventory) -> None:
+def assume_defaults(inventory: ImportedInventory) -> None:
     """State the defaults that apply, once it is certain which entries the file will have."""
     state_host_memory(inventory)
     _assume_places(inventory)
@@ -69,7 +69,7 @@ def assume_defaults(inventory: Inventory) -> None:
         )
 
 
-def _fit_storage(inventory: Inventory) -> None:
+def _fit_storage(inventory: ImportedInventory) -> None:
     for vm in inventory.vms:
         _fit_volumes(vm)
     recognise_vsans(inventory)
@@ -82,7 +82,7 @@ def _fit_storage(inventory: Inventory) -> None:
     fit_pools(inventory)
 
 
-def _assume_places(inventory: Inventory) -> None:
+def _assume_places(inventory: ImportedInventory) -> None:
     """State what a table of racks and arrays would add."""
     if not all(host.rack for host in inventory.hosts):
         inventory.assume(

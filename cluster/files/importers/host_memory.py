@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from itertools import chain
 
-from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm, counted
+from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm, counted
 from cluster.files.importers.migrations import states_used_memory
 from fusion.units import GIB, MIB, format_size
 from fusion.unknowns.spec import UnknownKind
@@ -23,7 +23,7 @@ _LEAST_DOM0_BYTES = 2 * _STEP_BYTES
 _NEGLIGIBLE = 0.02
 
 
-def fully_measured_hosts(inventory: Inventory) -> set[Host]:
+def fully_measured_hosts(inventory: ImportedInventory) -> set[Host]:
     """Return the hosts for which the export has their own use, and that of each running guest."""
     running = inventory.running_vms_by_host()
     listed = Counter(vm.host for vm in inventory.vms)
@@ -46,7 +46,7 @@ def fully_measured_hosts(inventory: Inventory) -> set[Host]:
 
 
 def set_host_memory(
-    inventory: Inventory, fully_measured: Set[Host], counted_bytes: Mapping[Vm, int]
+    inventory: ImportedInventory, fully_measured: Set[Host], counted_bytes: Mapping[Vm, int]
 ) -> None:
     """Give hosts the memory that they use beyond their VMs, as far as these still fit there."""
     running = inventory.running_vms_by_host()
@@ -65,7 +65,7 @@ def set_host_memory(
     _set_uncounted(others, inventory, counted_bytes)
 
 
-def _largest_vms(inventory: Inventory) -> Counter[Host]:
+def _largest_vms(inventory: ImportedInventory) -> Counter[Host]:
     """Return the size that Dom0 must leave on each host, so that the file has a host for each VM.
 
     Where used memory counts, Dom0 does not limit the size of a VM.
@@ -80,7 +80,7 @@ def _largest_vms(inventory: Inventory) -> Counter[Host]:
 
 
 def _set_uncounted(
-    hosts: Sequence[Host], inventory: Inventory, counted_bytes: Mapping[Vm, int]
+    hosts: Sequence[Host], inventory: ImportedInventory, counted_bytes: Mapping[Vm, int]
 ) -> None:
     """Mark the memory of ``hosts`` that no VM of the export explains."""
     running = inventory.running_vms_by_host()
@@ -99,7 +99,7 @@ def _set_uncounted(
             host.unknown.add(UnknownKind.HOST_MEMORY)
 
 
-def state_host_memory(inventory: Inventory) -> None:
+def state_host_memory(inventory: ImportedInventory) -> None:
     """State what hosts set aside and what is left uncounted, once the file's hosts are known."""
     with_dom0 = [host for host in inventory.hosts if host.dom0_bytes]
     if with_dom0:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
-from cluster.files.importers.inventory import Datastore, Inventory, Vm
+from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from fusion.base.names import format_names
 from fusion.units import GIB, format_count
 
@@ -18,7 +18,7 @@ _CLUSTER_AGENT = re.compile(r"vCLS($|[- ])", re.I)
 _REPLICATOR = re.compile(r"Z-VRA-", re.I)
 
 
-def mark_host_vms(inventory: Inventory) -> None:
+def mark_host_vms(inventory: ImportedInventory) -> None:
     """Mark these VMs, once the hosts of datastores are known."""
     users = inventory.vms_by_datastore()
     shared = {datastore for datastore, vms in users.items() if _is_shared(datastore, vms)}
@@ -35,7 +35,7 @@ def mark_host_vms(inventory: Inventory) -> None:
             vm.volumes = tuple(replace(volume, datastore=home) for volume in vm.volumes)
 
 
-def _local_vrm_vms(inventory: Inventory) -> Iterator[Vm]:
+def _local_vrm_vms(inventory: ImportedInventory) -> Iterator[Vm]:
     """Yield the VRM's VMs on local disks, where the installer of FusionCompute puts them."""
     for manager in inventory.managers:
         if manager.platform == "fusioncompute" and manager.is_certain:
@@ -56,7 +56,7 @@ def _belongs_to_host(vm: Vm, shared: Collection[Datastore]) -> bool:
     return bool(_REPLICATOR.match(vm.name))
 
 
-def host_vms(inventory: Inventory) -> Iterator[str]:
+def host_vms(inventory: ImportedInventory) -> Iterator[str]:
     """Yield a sentence on the marked VMs. The manager's VMs have their own."""
     marked = (vm for vm in inventory.vms if vm.belongs_to_host)
     if names := [vm.name for vm in marked if vm not in inventory.manager_vms]:

@@ -9,7 +9,7 @@ from pathlib import Path
 from cluster.files.datacenter.reading.text import read_text
 from cluster.files.importers.differences import differences
 from cluster.files.importers.fitting import assume_defaults, fit
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import ImportedInventory
 from cluster.files.importers.live_optics.reader import has_inventory
 from cluster.files.importers.loads.files import LoadFiles
 from cluster.files.importers.loads.joined import Joined
@@ -44,7 +44,7 @@ class Imported:
     """
 
     text: str
-    inventory: Inventory
+    inventory: ImportedInventory
     renamed: dict[str, dict[str, str]]
     exported: dict[str, int]
     joined: Joined | None = None

@@ -270,7 +270,7 @@ class Skipped:
 
 
 @dataclass(slots=True, eq=False)
-class Inventory:
+class ImportedInventory:
     """Content of an export.
 
     ``assumptions`` are sentences on what it lacks, by the key of the file to which they apply.

@@ -7,14 +7,14 @@ from collections.abc import Mapping
 
 from cluster.files.importers.displaced_vms import make_room
 from cluster.files.importers.host_memory import fully_measured_hosts, set_host_memory
-from cluster.files.importers.inventory import Host, Inventory, Vm
+from cluster.files.importers.inventory import Host, ImportedInventory, Vm
 from cluster.files.importers.migrations import fill_used_memory, states_used_memory
 from fusion.availability.platforms import limits_configured_memory
 from fusion.hosts.memory.spec import GuestMemory
 from fusion.spec import LEAST_RESERVATION, MOST_MEMORY_RATIO, Constant, CpuQos, VmSpec
 
 
-def fit_memory(inventory: Inventory) -> None:
+def fit_memory(inventory: ImportedInventory) -> None:
     """Decide how each cluster counts memory, and let running VMs fit on their hosts."""
     _count_used_memory(inventory)  # before assumed figures join the measured ones
     fully_measured = fully_measured_hosts(inventory)
@@ -43,7 +43,7 @@ def memory_spec(vm: Vm) -> VmSpec:
     )
 
 
-def _count_used_memory(inventory: Inventory) -> None:
+def _count_used_memory(inventory: ImportedInventory) -> None:
     """Count used memory where the platform allows it, and the export has measured it."""
     running = [vm for vm in inventory.vms if vm.start]
     measured = {
@@ -60,7 +60,7 @@ def _count_used_memory(inventory: Inventory) -> None:
             inventory.assume_of(cluster, "configured memory is counted where usage wasn't measured")
 
 
-def assume_used_memory(inventory: Inventory) -> None:
+def assume_used_memory(inventory: ImportedInventory) -> None:
     """State that used memory counts, if it does in any cluster of the file."""
     if not any(cluster.counts_used_memory for cluster in inventory.clusters):
         return
@@ -71,7 +71,7 @@ def assume_used_memory(inventory: Inventory) -> None:
     )
 
 
-def _overcommit(inventory: Inventory, counted_bytes: Mapping[Vm, int]) -> None:
+def _overcommit(inventory: ImportedInventory, counted_bytes: Mapping[Vm, int]) -> None:
     """Let the VMs of a cluster take more memory than their hosts have, as far as in the export."""
     for host, vms in inventory.running_vms_by_host().items():
         memory_bytes = sum(counted_bytes[vm] for vm in vms)
@@ -85,7 +85,7 @@ def _overcommit(inventory: Inventory, counted_bytes: Mapping[Vm, int]) -> None:
             cluster.remarks.append("a host in the export has overcommitted memory")
 
 
-def _fit_reservations(inventory: Inventory) -> None:
+def _fit_reservations(inventory: ImportedInventory) -> None:
     """Name the memory reservations that the emulator raises, and leave out those with which
     running VMs would no longer fit on their host, the smallest first.
     """

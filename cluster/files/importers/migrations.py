@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from cluster.files.datacenter.schema.host_schema import DEFAULT_MIGRATION_BPS
 from cluster.files.datacenter.schema.migration_schema import Migration
 from cluster.files.datacenter.schema.vm_schema import DEFAULT_PROFILE
-from cluster.files.importers.inventory import Host, Inventory, Vm
+from cluster.files.importers.inventory import Host, ImportedInventory, Vm
 from cluster.files.importers.platforms import default_of
 from fusion.units import format_rate
 from fusion.unknowns.spec import UnknownKind
@@ -20,7 +20,7 @@ _UNKNOWN = "running VMs whose memory usage isn't in the export"
 _ALL = f"{_UNKNOWN} use all their memory"
 
 
-def fill_used_memory(inventory: Inventory) -> None:
+def fill_used_memory(inventory: ImportedInventory) -> None:
     """Assume the used memory of the VMs for which the export has none."""
     running: dict[Host | None, list[Vm]] = {}
     for vm in inventory.vms:
@@ -63,7 +63,7 @@ def _assumed_share(host: Host, vms: Sequence[Vm]) -> tuple[float, str]:
     return min(share, 1.0), sentence
 
 
-def assume_migrations(inventory: Inventory) -> None:
+def assume_migrations(inventory: ImportedInventory) -> None:
     """State what no export says about migrations."""
     for key, sentence in migration_assumptions(inventory.platform):
         inventory.assume(key, sentence, is_minor=True)

@@ -8,7 +8,7 @@ from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from itertools import count
 from typing import TypeVar
 
-from cluster.files.importers.inventory import Datastore, Entry, Inventory
+from cluster.files.importers.inventory import Datastore, Entry, ImportedInventory
 from fusion.base.valid_names import (
     MAX_NAME_LENGTH,
     composed,
@@ -131,7 +131,7 @@ def is_same_host(one: str, other: str) -> bool:
     return one == other or (short(one) == short(other) and ("." not in one or "." not in other))
 
 
-def rename(inventory: Inventory) -> dict[str, dict[str, str]]:
+def rename(inventory: ImportedInventory) -> dict[str, dict[str, str]]:
     """Give all entries names that the file allows, with remarks on those that had others.
 
     Returns the new names by the old ones, for each key of the file.
@@ -166,7 +166,7 @@ def local_name(datastore: Datastore) -> str:
 
 
 def _renamed_datastores(
-    inventory: Inventory, parties: Names, local: Mapping[Datastore, str]
+    inventory: ImportedInventory, parties: Names, local: Mapping[Datastore, str]
 ) -> dict[str, str]:
     """Rename datastores and arrays. Arrays and pools are ``parties`` of the network, like hosts."""
     found: dict[str, str] = {}

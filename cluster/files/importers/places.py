@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TypeVar
 
-from cluster.files.importers.inventory import Datastore, Host, Inventory
+from cluster.files.importers.inventory import Datastore, Host, ImportedInventory
 from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.tables.csv_files import read_csv
 from cluster.files.importers.tables.table import Columns, Row, Sheet, table_of
@@ -32,7 +32,7 @@ _PAIRS = (("host", "rack"), ("host", "mhz"), ("datastore", "array"))
 Named = TypeVar("Named", Host, Datastore)
 
 
-def apply_places(path: Path, inventory: Inventory, encoding: str | None) -> None:
+def apply_places(path: Path, inventory: ImportedInventory, encoding: str | None) -> None:
     """Set the racks, speeds and arrays in the table at ``path``.
 
     Raises ``InvalidInput`` for other tables, and for names that the export does not have.
@@ -92,7 +92,7 @@ def _named(row: Row, key: str, entries: Sequence[Named]) -> list[Named]:
     return found
 
 
-def _set_speed(host: Host, mhz: int, inventory: Inventory) -> None:
+def _set_speed(host: Host, mhz: int, inventory: ImportedInventory) -> None:
     if mhz:
         if host.stated.used_mhz is not None:  # it was a share of the former speed
             host.stated.used_mhz *= mhz / host.mhz

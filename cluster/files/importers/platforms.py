@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from cluster.files.importers.inventory import Cluster, Inventory
+from cluster.files.importers.inventory import Cluster, ImportedInventory
 from fusion.availability.platforms import PLATFORMS
 from fusion.availability.timers import default_timers
 from fusion.policy.availability.quorum import least_hosts
 from fusion.spec import Quorum
 
 
-def fit_quorums(inventory: Inventory) -> None:
+def fit_quorums(inventory: ImportedInventory) -> None:
     """Switch the quorum off in clusters that could not launch with one.
 
     This happens on every platform, since other commands can replace the platform of the file.
@@ -30,14 +30,14 @@ def fit_quorums(inventory: Inventory) -> None:
             )
 
 
-def quorums(inventory: Inventory) -> Iterator[tuple[str, Quorum, int, int]]:
+def quorums(inventory: ImportedInventory) -> Iterator[tuple[str, Quorum, int, int]]:
     """Yield the name, the quorum, all hosts and those that are on of each cluster that has one."""
     for cluster, (on, hosts) in _votes(inventory).items():
         if cluster.has_majority and default_of(inventory.platform, "clusters.quorum"):
             yield cluster.name, Quorum(), hosts, on
 
 
-def timers(inventory: Inventory) -> str:
+def timers(inventory: ImportedInventory) -> str:
     """Return the line on timers that answers on the written file will have."""
     differs = {
         "clusters.quorum": not all(cluster.has_majority for cluster in inventory.clusters),
@@ -54,7 +54,7 @@ def default_of(name: str, key: str) -> object:
     return platform.defaults[key].value if platform and key in platform.defaults else None
 
 
-def _votes(inventory: Inventory) -> dict[Cluster, tuple[int, int]]:
+def _votes(inventory: ImportedInventory) -> dict[Cluster, tuple[int, int]]:
     """Return for each cluster how many hosts are on, and how many it has."""
     votes: dict[Cluster, tuple[int, int]] = {}
     for host in inventory.hosts:

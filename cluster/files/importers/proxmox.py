@@ -13,7 +13,7 @@ from cluster.files.importers.inventory import (
     Cluster,
     Datastore,
     Host,
-    Inventory,
+    ImportedInventory,
     Vm,
     Volume,
 )
@@ -49,13 +49,13 @@ _HA_OFF = ("", "ignored", "disabled")
 Resource = Mapping[str, Any]
 
 
-def read_resources(text: str, source: str, jobs: Sequence[Job] | None = None) -> Inventory:
+def read_resources(text: str, source: str, jobs: Sequence[Job] | None = None) -> ImportedInventory:
     """Return the content of ``text``, with the ``jobs`` of replication if they are known.
 
     Raises ``InvalidInput`` if it is no list of resources.
     """
     resources = _resources(text, source)
-    inventory = Inventory(source.partition(".")[0], source, "proxmox")
+    inventory = ImportedInventory(source.partition(".")[0], source, "proxmox")
     cluster = Cluster("default")
     nodes = [each for each in resources if each["type"] == "node"]
     inventory.hosts += _hosts(nodes, cluster, inventory)
@@ -106,7 +106,7 @@ def read_resources(text: str, source: str, jobs: Sequence[Job] | None = None) ->
     return inventory
 
 
-def _mark_replication(resources: Sequence[Resource], inventory: Inventory) -> None:
+def _mark_replication(resources: Sequence[Resource], inventory: ImportedInventory) -> None:
     """Mark the local datastores of VMs with HA, on nodes that could replicate them.
 
     That needs a ZFS pool of one name on several nodes. The export has no jobs of replication, and
@@ -139,7 +139,7 @@ def _zfs_pools(resources: Sequence[Resource]) -> set[str]:
     return {cells.text(it.get("storage")) for it in storage if _word(it, "plugintype") == "zfspool"}
 
 
-def _report_unknown_types(resources: Sequence[Resource], inventory: Inventory) -> None:
+def _report_unknown_types(resources: Sequence[Resource], inventory: ImportedInventory) -> None:
     unknown = [each for each in resources if each["type"] not in _TYPES]
     if unknown:
         types = list(dict.fromkeys(repr(each["type"][:40]) for each in unknown))
@@ -150,7 +150,7 @@ def _report_unknown_types(resources: Sequence[Resource], inventory: Inventory) -
 
 
 def _mark_unlisted_guests(
-    resources: Sequence[Resource], hosts: Mapping[str, Host], inventory: Inventory
+    resources: Sequence[Resource], hosts: Mapping[str, Host], inventory: ImportedInventory
 ) -> None:
     """Mark nodes whose guests hold memory but do not run in the file, such as paused ones."""
     running = {vm.identity for vm in inventory.vms if vm.start}
@@ -205,7 +205,7 @@ def _is_number(value: object) -> bool:
     return cells.decimal(value) is not None
 
 
-def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) -> list[Host]:
+def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: ImportedInventory) -> list[Host]:
     """Return the nodes. One that is down has no size there, and gets that of the largest.
 
     One in another state than online, such as unknown, is off: its vote must not hide a weak quorum.
@@ -244,7 +244,7 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
 
 
 def _datastores(
-    resources: Sequence[Resource], hosts: Mapping[str, Host], inventory: Inventory
+    resources: Sequence[Resource], hosts: Mapping[str, Host], inventory: ImportedInventory
 ) -> dict[Datastore, set[str]]:
     """Return the storage for disks, with its contents: shared one once, local one per node."""
     named: dict[str, list[Resource]] = {}
@@ -288,7 +288,9 @@ def _datastore(name: str, row: Resource, nodes: set[str], hosts: Mapping[str, Ho
     )
 
 
-def _likely_datastore(node: str, host: Host | None, inventory: Inventory) -> Datastore | None:
+def _likely_datastore(
+    node: str, host: Host | None, inventory: ImportedInventory
+) -> Datastore | None:
     """Return the datastore for the disks of a node's VMs, which the export does not name.
 
     Ceph comes before a larger array, which would hide that disks fail with nodes.
@@ -307,7 +309,7 @@ def _likely_datastore(node: str, host: Host | None, inventory: Inventory) -> Dat
 
 
 def _vm(
-    resource: Resource, cluster: Cluster, hosts: Mapping[str, Host], inventory: Inventory
+    resource: Resource, cluster: Cluster, hosts: Mapping[str, Host], inventory: ImportedInventory
 ) -> Vm | None:
     """Return a VM or container, None if it is left out."""
     node = _node(resource)
@@ -354,7 +356,7 @@ def _vm(
     return vm
 
 
-def _set_ha(vm: Vm, state: str, inventory: Inventory) -> None:
+def _set_ha(vm: Vm, state: str, inventory: ImportedInventory) -> None:
     vm.ha = state not in _HA_OFF
     if state == "error" or (vm.start and state in _HA_STOPPED):
         vm.ha = False

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from cluster.files.importers import proxmox_schedules
-from cluster.files.importers.inventory import Datastore, Inventory, Vm
+from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from cluster.files.importers.tables import cells
 from fusion.base.names import some_of
 from fusion.errors import InvalidInput
@@ -73,7 +73,9 @@ def _job(entry: Mapping[str, Any]) -> Job:
     return Job(guest, target, schedule, every_s, source)
 
 
-def apply_jobs(jobs: Sequence[Job], zfs_pools: Collection[str], inventory: Inventory) -> None:
+def apply_jobs(
+    jobs: Sequence[Job], zfs_pools: Collection[str], inventory: ImportedInventory
+) -> None:
     """Move the VMs that have jobs to replicated datastores, and report the jobs that fit none."""
     stores = {it.name: it for it in inventory.datastores if it.is_local and it.capacity_bytes}
     vms_of: dict[_Group, list[Vm]] = {}
@@ -98,7 +100,7 @@ def apply_jobs(jobs: Sequence[Job], zfs_pools: Collection[str], inventory: Inven
     _leave_out([job for job in jobs if not job.every_s], inventory)
 
 
-def _leave_out(jobs: Sequence[Job], inventory: Inventory) -> None:
+def _leave_out(jobs: Sequence[Job], inventory: ImportedInventory) -> None:
     """Report jobs without an interval, and mark the datastores that may be replicated after all."""
     jobs_with: dict[str, list[str]] = {}
     for job in jobs:
@@ -150,7 +152,9 @@ def _group_of(
 
 
 def _divide(
-    groups: Mapping[_Group, Sequence[Vm]], stores: Mapping[str, Datastore], inventory: Inventory
+    groups: Mapping[_Group, Sequence[Vm]],
+    stores: Mapping[str, Datastore],
+    inventory: ImportedInventory,
 ) -> None:
     """Replace the datastores of one ZFS pool by a part for each group, and one for other VMs."""
     pool = next(iter(groups)).pool

@@ -8,7 +8,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from cluster.files.datacenter.reading.text import read_text
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import ImportedInventory
 from cluster.files.importers.live_optics.reader import has_inventory, read_live_optics
 from cluster.files.importers.proxmox import read_resources
 from cluster.files.importers.proxmox_replication import Job
@@ -35,7 +35,9 @@ _OF_PROXMOX = re.compile(
 )
 
 
-def read_inventory(source: Path, encoding: str | None, jobs: Sequence[Job] | None) -> Inventory:
+def read_inventory(
+    source: Path, encoding: str | None, jobs: Sequence[Job] | None
+) -> ImportedInventory:
     """Return the content of an export. Raises ``InvalidInput`` and ``OSError``."""
     if source.is_dir():
         return read_folder(source, encoding)
@@ -55,7 +57,7 @@ def read_inventory(source: Path, encoding: str | None, jobs: Sequence[Job] | Non
     raise unknown_format(source, f"it starts with {first[:60]!r}" if first else "it is empty")
 
 
-def _read_packed(source: Path, encoding: str | None) -> Inventory:
+def _read_packed(source: Path, encoding: str | None) -> ImportedInventory:
     """Return the content of a workbook, or of an archive with a workbook or CSV files."""
     names = archived_files(source)
     if names is not None and not workbooks_among(names):
@@ -69,7 +71,9 @@ def _read_packed(source: Path, encoding: str | None) -> Inventory:
     return read_rvtools(workbook, source)
 
 
-def _read_archived_folder(source: Path, names: Sequence[str], encoding: str | None) -> Inventory:
+def _read_archived_folder(
+    source: Path, names: Sequence[str], encoding: str | None
+) -> ImportedInventory:
     sheets = [name for name in names if is_sheet(base_name(name))]
     if len({name.removesuffix(base_name(name)) for name in sheets}) > 1:
         raise InvalidInput(

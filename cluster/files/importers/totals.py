@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby, starmap
 
-from cluster.files.importers.inventory import Entry, Inventory, counted
+from cluster.files.importers.inventory import Entry, ImportedInventory, counted
 from cluster.files.importers.memory import memory_spec
 from cluster.files.importers.platforms import quorums
 from cluster.files.importers.storage.sentences import storage_warnings
@@ -19,7 +19,7 @@ _MOST_RANGES = 6
 _MOST_NAMES = 3
 
 
-def totals(inventory: Inventory) -> dict[str, int]:
+def totals(inventory: ImportedInventory) -> dict[str, int]:
     """Return counts and sizes, by the keys of the command's JSON output."""
     vms = inventory.vms
     return {
@@ -37,7 +37,7 @@ def totals(inventory: Inventory) -> dict[str, int]:
     }
 
 
-def skipped(inventory: Inventory) -> Iterator[str]:
+def skipped(inventory: ImportedInventory) -> Iterator[str]:
     """Yield a sentence for each kind of rows that is left out."""
     for each in inventory.skipped.values():
         noun = each.noun.removesuffix("s") if len(each.rows) == 1 else each.noun
@@ -45,7 +45,7 @@ def skipped(inventory: Inventory) -> Iterator[str]:
     yield from map(escaped, inventory.omitted)
 
 
-def left_out(inventory: Inventory) -> Iterator[str]:
+def left_out(inventory: ImportedInventory) -> Iterator[str]:
     """Yield sentences on the HA settings that are left out, one for the same entries."""
     settings: dict[tuple[Entry, ...], list[str]] = {}
     for setting, entries in inventory.left_out.items():
@@ -64,7 +64,7 @@ def _ranges(rows: Sequence[int]) -> str:
     return ", ".join(ranges[:_MOST_RANGES]) + more
 
 
-def reduced(exported: Mapping[str, int], inventory: Inventory) -> Iterator[str]:
+def reduced(exported: Mapping[str, int], inventory: ImportedInventory) -> Iterator[str]:
     """Yield a sentence if VMs were made smaller than in the export, which has ``exported``."""
     found = totals(inventory)
     if found["vcpus"] < exported["vcpus"] or found["memory_bytes"] < exported["memory_bytes"]:
@@ -74,7 +74,7 @@ def reduced(exported: Mapping[str, int], inventory: Inventory) -> Iterator[str]:
         )
 
 
-def pinned(inventory: Inventory) -> Iterator[str]:
+def pinned(inventory: ImportedInventory) -> Iterator[str]:
     """Yield a sentence on VMs that their disks tie to a host."""
     names = [vm.name for vm in inventory.vms if vm.stays_on_host]
     if names:
@@ -84,7 +84,7 @@ def pinned(inventory: Inventory) -> Iterator[str]:
         )
 
 
-def warnings(inventory: Inventory) -> Iterator[str]:
+def warnings(inventory: ImportedInventory) -> Iterator[str]:
     """Yield sentences on an export without VMs or with wrong sums, on datastores, and on clusters
     whose running VMs have more memory than their hosts, or whose quorum is fragile.
     """

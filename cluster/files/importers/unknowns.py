@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Set
 
 from cluster.files.datacenter.schema.host_schema import HostGroup
-from cluster.files.importers.inventory import Entry, Inventory
+from cluster.files.importers.inventory import Entry, ImportedInventory
 from cluster.files.yaml_text import listing, mapping, scalar, size
 from fusion.availability.platforms import has_setting, needs_quorum
 from fusion.unknowns.spec import UnknownKind
@@ -16,7 +16,7 @@ _WIDTH = 120
 _STORAGE_FAULT = "clusters.storage_fault"
 
 
-def mark_missing_settings(inventory: Inventory) -> None:
+def mark_missing_settings(inventory: ImportedInventory) -> None:
     """Mark the settings that no export has, where the platform has them and they would matter."""
     platform = inventory.platform
     hosts = Counter(host.cluster for host in inventory.hosts)
@@ -32,7 +32,7 @@ def mark_missing_settings(inventory: Inventory) -> None:
             cluster.unknown.add(UnknownKind.QDEVICE)
 
 
-def unknown_names(inventory: Inventory) -> dict[str, list[str]]:
+def unknown_names(inventory: ImportedInventory) -> dict[str, list[str]]:
     """Return the names below each key of ``unknown``, once entries have their final names."""
     entries: list[Entry] = [
         *inventory.clusters,
@@ -50,7 +50,7 @@ def unknown_names(inventory: Inventory) -> dict[str, list[str]]:
     return {kind.value: own for kind, own in names.items() if own}
 
 
-def unknown_lines(inventory: Inventory) -> Iterator[str]:
+def unknown_lines(inventory: ImportedInventory) -> Iterator[str]:
     """Yield the key ``unknown`` with its lines, if there are any."""
     found = unknown_names(inventory)
     if found:
@@ -70,7 +70,7 @@ def unknown_lines(inventory: Inventory) -> Iterator[str]:
         )
 
 
-def _values(kind: UnknownKind, names: Set[str], inventory: Inventory) -> dict[str, str]:
+def _values(kind: UnknownKind, names: Set[str], inventory: ImportedInventory) -> dict[str, str]:
     """Return the content of a key that is a mapping, as YAML; empty for a list of names."""
     hosts = (each for each in inventory.hosts if each.name in names)
     datastores = (each for each in inventory.datastores if each.name in names)

@@ -10,7 +10,7 @@ from cluster.files.importers.inventory import (
     ASSUMED_LOADS,
     Cluster,
     Host,
-    Inventory,
+    ImportedInventory,
     Rule,
     Vm,
     Volume,
@@ -27,7 +27,7 @@ from fusion.hosts.automatic_packing import PROCESSES
 from fusion.spec import SHARES_PER_VCPU
 
 
-def datacenter_text(inventory: Inventory) -> str:
+def datacenter_text(inventory: ImportedInventory) -> str:
     """Return the datacenter file of an inventory whose names are usable.
 
     Raises ``InvalidInput`` if it would be too large to be read.
@@ -41,7 +41,7 @@ def datacenter_text(inventory: Inventory) -> str:
     return text
 
 
-def _lines(inventory: Inventory) -> Iterator[str]:
+def _lines(inventory: ImportedInventory) -> Iterator[str]:
     yield (
         f"# Imported from {escaped(inventory.source)}. Values missing from the export are marked as"
     )
@@ -81,13 +81,13 @@ def _lines(inventory: Inventory) -> Iterator[str]:
     yield from offered_services(inventory.vms)
 
 
-def _section(key: str, inventory: Inventory) -> Iterator[str]:
+def _section(key: str, inventory: ImportedInventory) -> Iterator[str]:
     yield ""
     yield from _assumptions(key, inventory)
     yield f"{key}:"
 
 
-def _assumptions(key: str, inventory: Inventory) -> Iterator[str]:
+def _assumptions(key: str, inventory: ImportedInventory) -> Iterator[str]:
     for sentence, place in inventory.assumptions.items():
         if key == ("vms" if place == ASSUMED_LOADS else place):
             yield f"# Assumed: {escaped(sentence)}."
@@ -162,7 +162,7 @@ def _dom0(host: Host) -> str:
     return mapping((("vcpus", "0"), ("memory", size(host.dom0_bytes)), ("measured", "true")))
 
 
-def _vm(vm: Vm, several: bool, inventory: Inventory) -> str:
+def _vm(vm: Vm, several: bool, inventory: ImportedInventory) -> str:
     awaits_host = vm.belongs_to_host and vm.host is not None and not vm.host.start
     needs_pin = vm.is_pinned and not any(each.is_local for each in vm.datastores)
     return mapping(
@@ -194,7 +194,7 @@ def _vm(vm: Vm, several: bool, inventory: Inventory) -> str:
     )
 
 
-def _workload(vm: Vm, inventory: Inventory) -> str:
+def _workload(vm: Vm, inventory: ImportedInventory) -> str:
     if vm.trace:
         interval = f"{inventory.loads_interval_s:g}s"
         pairs = ("kind", "trace"), ("file", scalar(vm.trace)), ("interval", interval)

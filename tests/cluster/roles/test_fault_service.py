@@ -3,7 +3,7 @@
 import asyncio
 from unittest.mock import AsyncMock, Mock
 
-from cluster.roles.faults.inventory import Inventory
+from cluster.roles.faults.inventory import InventoryClient
 from cluster.roles.faults.service import FaultService
 from cluster.runtime.faults import StartedFault
 from cluster.runtime.injector import Health
@@ -17,6 +17,8 @@ def test_a_fault_of_another_process_names_the_programs_that_it_misses(tmp_path, 
     world = Mock(health=AsyncMock(return_value=Health(True, "full")))
     world.under_way.return_value = [StartedFault("fault-1", fault)]
     world.datacenter.return_value = described(tmp_path)
-    monkeypatch.setattr(Inventory, "spared_programs", AsyncMock(return_value={"v1": "it writes"}))
+    monkeypatch.setattr(
+        InventoryClient, "spared_programs", AsyncMock(return_value={"v1": "it writes"})
+    )
     (listed,) = asyncio.run(FaultService(world, Mock()).under_way())
     assert listed.health.missed == ("v1",)

@@ -6,7 +6,7 @@ from collections.abc import Set
 from functools import partial
 from pathlib import Path
 
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import ImportedInventory
 from cluster.files.importers.live_optics.columns import HOST, HOSTS, VM, VMS
 from cluster.files.importers.live_optics.devices import datastore_table
 from cluster.files.importers.live_optics.host_loads import host_loads, state_loads
@@ -28,15 +28,18 @@ def has_inventory(workbook: Workbook) -> bool:
     return {HOSTS, VMS} <= set(map(plain, workbook.names))
 
 
-def read_live_optics(workbook: Workbook, source: str) -> Inventory:
+def read_live_optics(workbook: Workbook, source: str) -> ImportedInventory:
     """Return the hosts and VMs of ``workbook``. Raises ``InvalidInput`` for its mistakes."""
     return without_unreadable(partial(_inventory, workbook, source))
 
 
-def _inventory(workbook: Workbook, source: str, left_out: Set[str]) -> Inventory:
+def _inventory(workbook: Workbook, source: str, left_out: Set[str]) -> ImportedInventory:
     names = {plain(name): name for name in workbook.names}
     of_hosts, of_vms = workbook.sheets([names[HOSTS], names[VMS]])
-    inventory, table = Inventory(Path(source).stem, source, "vsphere"), table_of(of_hosts, HOST)
+    inventory, table = (
+        ImportedInventory(Path(source).stem, source, "vsphere"),
+        table_of(of_hosts, HOST),
+    )
     hosts = read_hosts(table, inventory)
     inventory.assume(
         "clusters",

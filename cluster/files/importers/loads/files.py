@@ -9,7 +9,7 @@ from pathlib import Path
 import numpy as np
 
 from cluster.files import tables
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import ImportedInventory
 from cluster.files.importers.live_optics.reader import has_inventory
 from cluster.files.importers.loads.joined import Joined
 from cluster.files.importers.loads.joining import join_loads
@@ -49,7 +49,7 @@ class LoadFiles:
     notation: tables.Notation = tables.UNNAMED
     are_optional: bool = False
 
-    def join(self, inventory: Inventory, encoding: str | None = None) -> Joined | None:
+    def join(self, inventory: ImportedInventory, encoding: str | None = None) -> Joined | None:
         """Give the VMs of ``inventory`` these loads; None if they are left out.
 
         Raises ``InvalidInput``.
@@ -64,7 +64,7 @@ class LoadFiles:
             inventory.omitted.append(on_unreadable("VM Performance", error))
             return None
 
-    def name_traces(self, inventory: Inventory) -> None:
+    def name_traces(self, inventory: ImportedInventory) -> None:
         """Give each VM with a load the name of its trace, by that of the VM."""
         taken: set[str] = set()
         for vm in inventory.vms:
@@ -76,7 +76,7 @@ class LoadFiles:
             taken.add(name.casefold())
             vm.trace = f"{self.folder.name}/{name}.txt"
 
-    def traces(self, inventory: Inventory) -> Iterator[tuple[Path, str]]:
+    def traces(self, inventory: ImportedInventory) -> Iterator[tuple[Path, str]]:
         """Yield the file of each trace with its text."""
         for vm in inventory.vms:
             if vm.samples is not None:

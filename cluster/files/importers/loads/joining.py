@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
-from cluster.files.importers.inventory import ASSUMED_LOADS, Host, Inventory, Vm
+from cluster.files.importers.inventory import ASSUMED_LOADS, Host, ImportedInventory, Vm
 from cluster.files.importers.live_optics.host_loads import state_loads
 from cluster.files.importers.loads.joined import (
     ABOVE_PEAK,
@@ -45,7 +45,9 @@ _SPREAD = "peaks are assumed to coincide, up to their host's peak"
 _HIGHER_MEAN = "VMs whose peak raises their mean"
 
 
-def join_loads(inventory: Inventory, exports: Sequence[Measured], unit: Unit | None) -> Joined:
+def join_loads(
+    inventory: ImportedInventory, exports: Sequence[Measured], unit: Unit | None
+) -> Joined:
     """Give the VMs of ``inventory`` the loads in ``exports``.
 
     ``unit`` is that of loads whose export does not tell it. Raises ``InvalidInput`` if it is
@@ -166,7 +168,7 @@ def _percent(vm: Vm, summary: Summary, unit: Unit | None) -> tuple[float, float]
 
 def _set_summaries(
     summaries: Mapping[Vm, Sequence[tuple[float, float]]],
-    inventory: Inventory,
+    inventory: ImportedInventory,
     timeline: Timeline,
     joined: Joined,
 ) -> None:
@@ -233,7 +235,7 @@ def _give(vm: Vm, samples: Samples, joined: Joined) -> None:
     joined.vms += 1
 
 
-def _state(inventory: Inventory, timeline: Timeline, joined: Joined) -> None:
+def _state(inventory: ImportedInventory, timeline: Timeline, joined: Joined) -> None:
     """State what is assumed for VMs without a load."""
     inventory.loads_interval_s = timeline.interval_s
     inventory.loads_from = timeline.begin
@@ -252,7 +254,7 @@ def _state(inventory: Inventory, timeline: Timeline, joined: Joined) -> None:
     inventory.assume_counted("vms", lambda: _on_unmeasured(joined.without))
 
 
-def count_vms(inventory: Inventory, joined: Joined) -> None:
+def count_vms(inventory: ImportedInventory, joined: Joined) -> None:
     """Record in ``joined`` which VMs of ``inventory`` have a measured load."""
     joined.vms = sum(vm.samples is not None for vm in inventory.vms)
     joined.without = [vm.name for vm in inventory.vms if vm.start and vm.samples is None]

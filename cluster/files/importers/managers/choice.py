@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from cluster.files.importers.inventory import Inventory, Manager, Vm, counted
+from cluster.files.importers.inventory import ImportedInventory, Manager, Vm, counted
 from cluster.files.importers.platforms import default_of
 from cluster.files.yaml_text import listing, mapping, scalar
 from fusion.unknowns.spec import UnknownKind
 
 
-def choose_manager_vms(inventory: Inventory) -> None:
+def choose_manager_vms(inventory: ImportedInventory) -> None:
     """Set the manager's VMs or mark the possible ones, once the entries of the file are final."""
     managers = [it for it in inventory.managers if not it.clusters.isdisjoint(inventory.clusters)]
     if not managers:
@@ -43,14 +43,14 @@ def choose_manager_vms(inventory: Inventory) -> None:
         inventory.assume("datacenter", _on_choice(likeliest, vms))
 
 
-def vrm_lines(inventory: Inventory) -> Iterator[str]:
+def vrm_lines(inventory: ImportedInventory) -> Iterator[str]:
     """Yield the key ``vrm``, if the file needs it."""
     if inventory.manager_vms or inventory.has_host_autonomy:
         remark = "  # host autonomy" if inventory.has_host_autonomy else ""
         yield _vrm_key(inventory.manager_vms, inventory) + remark
 
 
-def _doubt(managers: Sequence[Manager], vms: Sequence[Vm], inventory: Inventory) -> str:
+def _doubt(managers: Sequence[Manager], vms: Sequence[Vm], inventory: ImportedInventory) -> str:
     """Return why the ``vms`` of these managers don't become ``vrm.vms``; empty if they do."""
     manager, *others = managers
     ha_needs_manager = default_of(inventory.platform, "vrm.needed_for_ha") is not False
@@ -80,7 +80,7 @@ def _on_choice(manager: Manager, vms: Sequence[Vm]) -> str:
     return f"{manager.title} runs in {names} (vrm.vms), based on {evidence}{binding}"
 
 
-def _vrm_key(vms: Sequence[Vm], inventory: Inventory) -> str:
+def _vrm_key(vms: Sequence[Vm], inventory: ImportedInventory) -> str:
     names = listing(scalar(vm.name) for vm in vms) if vms else ""
     needed = "false" if inventory.has_host_autonomy else ""
     return f"vrm: {mapping((('vms', names), ('needed_for_ha', needed)))}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from cluster.files.importers.inventory import Cluster, Host, Inventory, Manager, Vm
+from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Manager, Vm
 from cluster.files.importers.names import is_same_host, short
 
 _LIKE_VCENTER = re.compile(r"vcenter|vcsa", re.I)
@@ -18,14 +18,14 @@ _SERVER = re.compile(r"(?:https?://)?([^:/]+)(?::[0-9]+)?(?:/.*)?")
 _LOOPBACK = ("localhost", "127.0.0.1")
 
 
-def find_managers(inventory: Inventory) -> list[Manager]:
+def find_managers(inventory: ImportedInventory) -> list[Manager]:
     """Return the VRM of a FusionCompute export, or each vCenter of a vSphere export."""
     if inventory.platform == "fusioncompute":
         return [_vrm(inventory)]
     return list(_vcenters(inventory)) if inventory.platform == "vsphere" else []
 
 
-def _vrm(inventory: Inventory) -> Manager:
+def _vrm(inventory: ImportedInventory) -> Manager:
     matches = ((vm, _VRM_NODE.fullmatch(vm.name)) for vm in inventory.vms if vm.start)
     nodes = {vm: match for vm, match in matches if match}
     has_usual_names = not any(match["site"] for match in nodes.values())
@@ -35,7 +35,7 @@ def _vrm(inventory: Inventory) -> Manager:
     return Manager(inventory.platform, frozenset(inventory.clusters), tuple(vms), is_certain)
 
 
-def _vcenters(inventory: Inventory) -> Iterator[Manager]:
+def _vcenters(inventory: ImportedInventory) -> Iterator[Manager]:
     hosts_name_server = any(host.group for host in inventory.hosts) or not inventory.vms
     managed: Sequence[Host | Vm] = inventory.hosts if hosts_name_server else inventory.vms
     clusters_of: dict[str, set[Cluster]] = {}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from cluster.files.importers.inventory import Cluster, Inventory
+from cluster.files.importers.inventory import Cluster, ImportedInventory
 from cluster.files.importers.names import Names
 from fusion.base.names import format_names
 from fusion.errors import InvalidInput
@@ -12,7 +12,7 @@ from fusion.errors import InvalidInput
 _MOST_LISTED = 50
 
 
-def chosen_clusters(inventory: Inventory, wanted: Sequence[str]) -> set[Cluster]:
+def chosen_clusters(inventory: ImportedInventory, wanted: Sequence[str]) -> set[Cluster]:
     """Return the clusters with the ``wanted`` names of the file or the export; all without any.
 
     Raises ``InvalidInput`` for other names.

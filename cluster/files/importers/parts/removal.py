@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Set
 
-from cluster.files.importers.inventory import Cluster, Entry, Inventory, counted
+from cluster.files.importers.inventory import Cluster, Entry, ImportedInventory, counted
 from cluster.files.importers.parts.sharing import state_shared
 from fusion.errors import InvalidInput
 from fusion.unknowns.spec import UnknownKind
 
 
-def keep_clusters(inventory: Inventory, chosen: Set[Cluster]) -> None:
+def keep_clusters(inventory: ImportedInventory, chosen: Set[Cluster]) -> None:
     """Remove what the ``chosen`` clusters do not need, and state what they share with it.
 
     Raises ``InvalidInput`` if nothing would be left.
@@ -54,7 +54,7 @@ def _only(kept: Set[Entry], by_sentence: Mapping[str, list[Entry]]) -> dict[str,
 
 
 def remaining_names(
-    renamed: Mapping[str, Mapping[str, str]], inventory: Inventory
+    renamed: Mapping[str, Mapping[str, str]], inventory: ImportedInventory
 ) -> dict[str, dict[str, str]]:
     """Return those of the changed names that ``inventory`` still has."""
     present = {

@@ -5,7 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence, Set
 from dataclasses import replace
 
-from cluster.files.importers.inventory import Cluster, Datastore, Host, Inventory, Vm, counted
+from cluster.files.importers.inventory import (
+    Cluster,
+    Datastore,
+    Host,
+    ImportedInventory,
+    Vm,
+    counted,
+)
 from cluster.files.importers.services import numbered_groups
 from cluster.files.importers.storage.space import allocated_bytes
 from fusion.units import MIB, format_count, format_size
@@ -13,7 +20,7 @@ from fusion.unknowns.spec import UnknownKind
 
 
 def state_shared(
-    inventory: Inventory, chosen: Set[Cluster], datastores: Sequence[Datastore]
+    inventory: ImportedInventory, chosen: Set[Cluster], datastores: Sequence[Datastore]
 ) -> None:
     """Mark and state what is shared, while ``inventory`` still has all clusters.
 
@@ -35,7 +42,7 @@ def _other_clusters(members: Iterable[Host | Vm], chosen: Set[Cluster]) -> list[
 
 
 def _share_space(
-    inventory: Inventory, chosen: Set[Cluster], datastores: Sequence[Datastore]
+    inventory: ImportedInventory, chosen: Set[Cluster], datastores: Sequence[Datastore]
 ) -> None:
     vms_on = inventory.vms_by_datastore()
     allocated = allocated_bytes(inventory)
@@ -69,7 +76,7 @@ def _foreign_share(datastore: Datastore, vms: Sequence[Vm], chosen: Set[Cluster]
     return foreign_bytes / sum(it.size_bytes for _, it in with_data)
 
 
-def _share_managers(inventory: Inventory, chosen: Set[Cluster]) -> None:
+def _share_managers(inventory: ImportedInventory, chosen: Set[Cluster]) -> None:
     for manager in inventory.managers:
         for vm in (each for each in manager.vms if each.start):
             taken = f"VM {vm.name}, assumed to be {manager.title}"
@@ -81,7 +88,7 @@ def _share_managers(inventory: Inventory, chosen: Set[Cluster]) -> None:
                 inventory.shared.append(f"{taken}, runs in cluster {vm.cluster.name}")
 
 
-def _share_services(inventory: Inventory, chosen: Set[Cluster]) -> None:
+def _share_services(inventory: ImportedInventory, chosen: Set[Cluster]) -> None:
     workloads = [vm for vm in inventory.vms if not vm.belongs_to_host]
     divided = [it for it in numbered_groups(workloads).values() if _other_clusters(it, chosen)]
     own = [vm for group in divided for vm in group if vm.cluster in chosen]

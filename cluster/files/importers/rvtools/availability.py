@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
-from cluster.files.importers.inventory import Cluster, Inventory, Vm
+from cluster.files.importers.inventory import Cluster, ImportedInventory, Vm
 from cluster.files.importers.rvtools.vms import VmRows, links_to
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table, plain
@@ -48,7 +48,9 @@ _OF_HA = re.compile(
 _BETWEEN_WORDS = re.compile(r"(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])|_")
 
 
-def read_availability(clusters: Mapping[Cluster, Row], vms: VmRows, inventory: Inventory) -> None:
+def read_availability(
+    clusters: Mapping[Cluster, Row], vms: VmRows, inventory: ImportedInventory
+) -> None:
     """Apply the HA settings in the rows of ``clusters`` and ``vms``."""
     members: dict[Cluster, list[tuple[Row, Vm]]] = {each: [] for each in inventory.clusters}
     for row, vm in vms:
@@ -60,7 +62,7 @@ def read_availability(clusters: Mapping[Cluster, Row], vms: VmRows, inventory: I
     _name_unread(vms, inventory)
 
 
-def read_reservations(memory: Table, vms: VmRows, inventory: Inventory) -> None:
+def read_reservations(memory: Table, vms: VmRows, inventory: ImportedInventory) -> None:
     """Set the memory reservations, which decide whether a VM finds room for a restart."""
     if "reservation" not in memory.columns:
         inventory.assume(
@@ -77,7 +79,9 @@ def read_reservations(memory: Table, vms: VmRows, inventory: Inventory) -> None:
     memory.check()
 
 
-def _read_cluster(cluster: Cluster, row: Row | None, vms: VmRows, inventory: Inventory) -> None:
+def _read_cluster(
+    cluster: Cluster, row: Row | None, vms: VmRows, inventory: ImportedInventory
+) -> None:
     inherited = {} if row is None else _settings(row, cluster, inventory)
     isolation: dict[Vm, str] = {}
     for own, vm in vms:
@@ -101,7 +105,7 @@ def _read_cluster(cluster: Cluster, row: Row | None, vms: VmRows, inventory: Inv
 
 
 def _set_isolation(
-    cluster: Cluster, response: str, of_vms: Mapping[Vm, str], inventory: Inventory
+    cluster: Cluster, response: str, of_vms: Mapping[Vm, str], inventory: ImportedInventory
 ) -> None:
     """Set the one isolation response of a cluster: its own, unless all its VMs override that."""
     others = [vm for vm, own in of_vms.items() if own != response]
@@ -116,7 +120,7 @@ def _set_isolation(
     cluster.stops_isolated_vms = response == "stop"
 
 
-def _read_autonomy(clusters: Mapping[Cluster, Row], inventory: Inventory) -> None:
+def _read_autonomy(clusters: Mapping[Cluster, Row], inventory: ImportedInventory) -> None:
     """Apply the host autonomy of FusionCompute, which a file has for all clusters or for none."""
     found = [each for each, row in clusters.items() if _switch(row, "autonomy", each, inventory)]
     others = [each for each in inventory.clusters if each.ha and each not in found]
@@ -127,7 +131,7 @@ def _read_autonomy(clusters: Mapping[Cluster, Row], inventory: Inventory) -> Non
         )
 
 
-def _settings(row: Row, entry: Cluster | Vm, inventory: Inventory) -> dict[str, str]:
+def _settings(row: Row, entry: Cluster | Vm, inventory: ImportedInventory) -> dict[str, str]:
     """Return the settings in ``_VALUES`` that ``row`` has itself."""
     found = {}
     for key, values in _VALUES.items():
@@ -141,19 +145,19 @@ def _settings(row: Row, entry: Cluster | Vm, inventory: Inventory) -> dict[str, 
     return found
 
 
-def _switch(row: Row, key: str, entry: Cluster | Vm, inventory: Inventory) -> bool | None:
+def _switch(row: Row, key: str, entry: Cluster | Vm, inventory: ImportedInventory) -> bool | None:
     found = cells.truth(row.value(key))
     if found is None and plain(row.value(key)):
         _name_unknown(row, key, entry, inventory)
     return found
 
 
-def _name_unknown(row: Row, key: str, entry: Cluster | Vm, inventory: Inventory) -> None:
+def _name_unknown(row: Row, key: str, entry: Cluster | Vm, inventory: ImportedInventory) -> None:
     title = row.table.titles[row.table.columns[key]]
     inventory.leave_out(entry, f"unknown value {row.text(key)[:40]!r} for {title}")
 
 
-def _name_unread(rows: Sequence[tuple[Row, Cluster | Vm]], inventory: Inventory) -> None:
+def _name_unread(rows: Sequence[tuple[Row, Cluster | Vm]], inventory: ImportedInventory) -> None:
     """Name the other columns on HA in which something is set."""
     if not rows:
         return

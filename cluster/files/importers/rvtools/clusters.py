@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from cluster.files.importers.inventory import Cluster, Inventory
+from cluster.files.importers.inventory import Cluster, ImportedInventory
 from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table, plain
@@ -22,7 +22,7 @@ _AUTOMATIC = ("", "fullyautomated", "automated", "automatic")
 
 
 def read_settings(
-    table: Table, hosts: Sequence[HostRow], inventory: Inventory
+    table: Table, hosts: Sequence[HostRow], inventory: ImportedInventory
 ) -> dict[Cluster, Row]:
     """Apply the settings of clusters to those of ``hosts``, and return their rows.
 
@@ -64,7 +64,7 @@ def _named(key: tuple[str, str], hosts: Sequence[HostRow]) -> list[Cluster]:
     return list(found.values())
 
 
-def _apply(row: Row, cluster: Cluster, inventory: Inventory) -> None:
+def _apply(row: Row, cluster: Cluster, inventory: ImportedInventory) -> None:
     if "ha" in row.table.columns:
         cluster.ha = row.yes("ha")
         cluster.unknown.discard(UnknownKind.HA)
@@ -83,7 +83,9 @@ def _apply(row: Row, cluster: Cluster, inventory: Inventory) -> None:
         inventory.leave_out(cluster, f"admission control{hosts} (see the admission key)")
 
 
-def _automation(row: Row, key: str, feature: str, cluster: Cluster, inventory: Inventory) -> str:
+def _automation(
+    row: Row, key: str, feature: str, cluster: Cluster, inventory: ImportedInventory
+) -> str:
     """Return the automation of a ``feature`` that is enabled, whose level is in column ``key``."""
     by_number: dict[int | None, str] = dict(enumerate(_LEVELS.get(key, ())))
     level = by_number.get(cells.whole(row.value(key)), plain(row.value(key)))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from cluster.files.importers.inventory import Datastore, Inventory
+from cluster.files.importers.inventory import Datastore, ImportedInventory
 from cluster.files.importers.storage_products import FUSIONSTORAGE, NUTANIX, VSAN
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, plain
@@ -30,7 +30,9 @@ def written_type(row: Row) -> str:
     return row.text("type") or ("vsan" if "/vsan:" in row.text("url") else "")
 
 
-def set_type(datastore: Datastore, written: str, address: str, inventory: Inventory) -> None:
+def set_type(
+    datastore: Datastore, written: str, address: str, inventory: ImportedInventory
+) -> None:
     """Set where a datastore keeps its data, once its number of hosts is known."""
     kind = plain(written).rstrip("0123456789")
     if kind in _POOLS:

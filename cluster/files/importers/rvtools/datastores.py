@@ -6,7 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 
-from cluster.files.importers.inventory import Cluster, Datastore, Host, Inventory, Vm
+from cluster.files.importers.inventory import Cluster, Datastore, Host, ImportedInventory, Vm
 from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.rvtools.datastore_cells import (
     has_same_space,
@@ -28,7 +28,7 @@ _SKIPPED = "repeated datastores, and rows that are not datastores"
 class Datastores:
     """Datastores by vCenter and name; those that only VMs name are added."""
 
-    def __init__(self, table: Table | None, inventory: Inventory) -> None:
+    def __init__(self, table: Table | None, inventory: ImportedInventory) -> None:
         self._inventory = inventory
         #: Datastores by vCenter and name, both in lower case. Local ones often share a name.
         self._named: dict[tuple[str, str], list[Datastore]] = {}

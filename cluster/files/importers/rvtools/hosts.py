@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from cluster.files.importers.inventory import ASSUMED_MHZ, Cluster, Host, Inventory, Stated
+from cluster.files.importers.inventory import ASSUMED_MHZ, Cluster, Host, ImportedInventory, Stated
 from cluster.files.importers.processors import class_of
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table, plain
@@ -48,7 +48,7 @@ class HostRow:
     host: Host
 
 
-def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
+def read_hosts(table: Table, inventory: ImportedInventory) -> list[HostRow]:
     """Add the hosts and their clusters to ``inventory``, and return the hosts with their rows.
 
     Raises ``InvalidInput`` if there is no host, or if one is there twice.
@@ -140,7 +140,9 @@ def _cores(row: Row) -> tuple[int, int]:
     return (sockets, cores // sockets) if sockets and cores % sockets == 0 else (1, cores)
 
 
-def _cluster(row: Row, clusters: dict[tuple[str, ...], Cluster], inventory: Inventory) -> Cluster:
+def _cluster(
+    row: Row, clusters: dict[tuple[str, ...], Cluster], inventory: ImportedInventory
+) -> Cluster:
     """Return the cluster of a host; a host without one gets its own."""
     if "cluster" not in row.table.columns:
         inventory.assume(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
-from cluster.files.importers.inventory import ASSUMED_LOADS, Cluster, Host, Inventory, Vm
+from cluster.files.importers.inventory import ASSUMED_LOADS, Cluster, Host, ImportedInventory, Vm
 from cluster.files.importers.rvtools.vms import VmRows, links_to
 from cluster.files.importers.tables.table import Table
 
@@ -35,7 +35,7 @@ def read_loads(cpus: Table, vms: VmRows) -> None:
     cpus.check()
 
 
-def discard_zeros(inventory: Inventory) -> None:
+def discard_zeros(inventory: ImportedInventory) -> None:
     """Take loads of 0 for missing ones on busy hosts where most VMs have them."""
     running: dict[Host, list[Vm]] = {}
     for vm in inventory.vms:
@@ -56,7 +56,7 @@ def discard_zeros(inventory: Inventory) -> None:
     )
 
 
-def assume_loads(inventory: Inventory) -> None:
+def assume_loads(inventory: ImportedInventory) -> None:
     """Divide the load of each host among its running VMs without a load of their own, and do the
     same in each cluster for VMs whose hosts are not in the export.
     """
@@ -95,7 +95,7 @@ def _divide(load_mhz: float, vms: Sequence[Vm]) -> None:
         vm.percent, vm.assumes_load = percent, True
 
 
-def _assume_of_cluster(vms: Sequence[Vm], inventory: Inventory) -> Sequence[Vm]:
+def _assume_of_cluster(vms: Sequence[Vm], inventory: ImportedInventory) -> Sequence[Vm]:
     """Assume the load of the ``vms`` of one cluster that have no host, and return them; none
     if the load of the hosts is not known.
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import ImportedInventory
 from cluster.files.importers.rvtools.availability import read_availability, read_reservations
 from cluster.files.importers.rvtools.clusters import read_settings
 from cluster.files.importers.rvtools.columns import OF_FUSIONCOMPUTE, SHEETS
@@ -37,7 +37,7 @@ from cluster.files.importers.tables.workbook import Workbook
 from cluster.files.yaml_text import escaped
 
 
-def read_folder(source: Path, encoding: str | None = None) -> Inventory:
+def read_folder(source: Path, encoding: str | None = None) -> ImportedInventory:
     """Return the content of a folder of CSV files.
 
     Raises ``InvalidInput`` if it is no export of RVTools, or if vInfo or vHost can't be read.
@@ -46,15 +46,15 @@ def read_folder(source: Path, encoding: str | None = None) -> Inventory:
     return without_unreadable(partial(_inventory, sheets, source.name), sheets.errors)
 
 
-def read_rvtools(workbook: Workbook, source: Path) -> Inventory:
+def read_rvtools(workbook: Workbook, source: Path) -> ImportedInventory:
     """Return the content of the workbook at ``source``, under the same conditions."""
     sheets = sheets_of_workbook(workbook, source)
     return without_unreadable(partial(_inventory, sheets, source.name), sheets.errors)
 
 
-def _inventory(sheets: Sheets, source: str, left_out: Set[str]) -> Inventory:
+def _inventory(sheets: Sheets, source: str, left_out: Set[str]) -> ImportedInventory:
     tables = _tables(sheets, left_out)
-    inventory = Inventory(Path(source).stem, source, _platform(tables["vhost"]))
+    inventory = ImportedInventory(Path(source).stem, source, _platform(tables["vhost"]))
     for encoding in {table.sheet.encoding for table in tables.values() if table.sheet.encoding}:
         inventory.assume(
             "datacenter", f"CSV files are encoded in {encoding}; use --encoding to change that"
@@ -117,7 +117,7 @@ def _platform(hosts: Table) -> str:
     return "vsphere" if is_vsphere else "fusioncompute"
 
 
-def name_datacenter(inventory: Inventory, hosts: Table) -> None:
+def name_datacenter(inventory: ImportedInventory, hosts: Table) -> None:
     """Name the datacenter as in vSphere, if there is only one. Warn of near-equal names."""
     names = Counter(filter(None, (row.text("datacenter") for row in hosts.rows())))
     if len({name.casefold() for name in names}) == 1:  # as for clusters, letter case doesn't count

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from cluster.files.importers.inventory import Inventory, Rule
+from cluster.files.importers.inventory import ImportedInventory, Rule
 from cluster.files.importers.rvtools.vms import VmRows
 
 
-def read_rules(vms: VmRows, inventory: Inventory) -> None:
+def read_rules(vms: VmRows, inventory: ImportedInventory) -> None:
     """Add the rules that keep VMs together or apart to their clusters; name the others."""
     if len(inventory.hosts) > len(inventory.clusters):
         inventory.assume(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from cluster.files.importers.inventory import Cluster, Datastore, Inventory, Vm, Volume
+from cluster.files.importers.inventory import Cluster, Datastore, ImportedInventory, Vm, Volume
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row
 from fusion.units import MIB
@@ -20,7 +20,7 @@ class Disk(NamedTuple):
     volume: Volume
 
 
-def set_volumes(disks_of: Mapping[Vm, Sequence[Disk]], inventory: Inventory) -> None:
+def set_volumes(disks_of: Mapping[Vm, Sequence[Disk]], inventory: ImportedInventory) -> None:
     """Give the VMs their volumes, so that each disk takes its space once and where it really is."""
     disks = _Disks(disks_of, inventory)
     for vm, own in disks_of.items():
@@ -49,7 +49,7 @@ class _Part(NamedTuple):
 class _Disks:
     """Disks of all VMs, with the datastores that are added for raw ones."""
 
-    def __init__(self, disks_of: Mapping[Vm, Sequence[Disk]], inventory: Inventory) -> None:
+    def __init__(self, disks_of: Mapping[Vm, Sequence[Disk]], inventory: ImportedInventory) -> None:
         self._inventory = inventory
         self._raw_datastores: dict[Cluster, Datastore] = {}
         users: dict[Hashable, list[Vm]] = {}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TypeAlias
 
-from cluster.files.importers.inventory import Cluster, Host, Inventory, Vm
+from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm
 from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.rvtools.links import Links
@@ -27,7 +27,7 @@ _WITHOUT_SIZE = "VMs without a size"
 VmRows: TypeAlias = Sequence[tuple[Row, Vm]]
 
 
-def read_vms(info: Table, hosts: Sequence[HostRow], inventory: Inventory) -> VmRows:
+def read_vms(info: Table, hosts: Sequence[HostRow], inventory: ImportedInventory) -> VmRows:
     """Add the VMs to ``inventory``, and return them with their rows."""
     locations = _Locations(info, hosts)
     seen: set[tuple[str, ...]] = set()
@@ -55,7 +55,9 @@ def read_vms(info: Table, hosts: Sequence[HostRow], inventory: Inventory) -> VmR
     return found
 
 
-def _mark_unlisted(location: tuple[Cluster, Host | None] | None, inventory: Inventory) -> None:
+def _mark_unlisted(
+    location: tuple[Cluster, Host | None] | None, inventory: ImportedInventory
+) -> None:
     """Mark the hosts on which a VM that is left out may run."""
     if location is not None:
         cluster, own = location
@@ -63,7 +65,7 @@ def _mark_unlisted(location: tuple[Cluster, Host | None] | None, inventory: Inve
             host.has_unlisted_vms |= host is own or (own is None and host.cluster is cluster)
 
 
-def _compare_total(info: Table, inventory: Inventory) -> None:
+def _compare_total(info: Table, inventory: ImportedInventory) -> None:
     """Compare the sums in a row of totals with the other rows, of which some may be lost."""
     rows = [row for row in info.rows() if row.has_any(*_DETAILS)]
     totals = [row for row in info.rows() if not row.has_any(*_DETAILS) and row.is_total]
@@ -177,7 +179,9 @@ class _Locations:
         return self._mhz[id(cluster)] if host is None else host.mhz
 
 
-def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int, inventory: Inventory) -> Vm:
+def _vm(
+    row: Row, cluster: Cluster, host: Host | None, mhz: int, inventory: ImportedInventory
+) -> Vm:
     power = _power(row)
     connection = plain(row.value("connection"))
     orphaned = connection == "orphaned"  # its host no longer has it

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection
 
-from cluster.files.importers.inventory import Datastore, Inventory, Vm, Volume
+from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm, Volume
 from cluster.files.importers.rvtools.datastores import Datastores
 from cluster.files.importers.rvtools.shared_disks import Disk, set_volumes
 from cluster.files.importers.rvtools.vms import VmRows, links_to
@@ -18,7 +18,7 @@ _PATH = re.compile(r"\[([^\]]+)\]")
 
 
 def read_volumes(
-    disks: Table | None, datastores: Datastores, vms: VmRows, inventory: Inventory
+    disks: Table | None, datastores: Datastores, vms: VmRows, inventory: ImportedInventory
 ) -> None:
     """Set the volumes of VMs: their disks, or one volume as large as all of them."""
     links = links_to(disks, vms[0][0].table) if disks is not None and vms else None
@@ -68,7 +68,7 @@ def _thin(row: Row) -> bool:
 
 
 def _whole_volume(
-    row: Row, vm: Vm, datastores: Datastores, inventory: Inventory
+    row: Row, vm: Vm, datastores: Datastores, inventory: ImportedInventory
 ) -> tuple[Volume, ...]:
     size = row.mib("disk") * MIB
     if not size and "disk" not in row.table.columns:

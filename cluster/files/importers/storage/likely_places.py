@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from cluster.files.importers.inventory import Datastore, Inventory, Vm
+from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from fusion.base.names import some_of
 from fusion.units import format_count, format_size
 from fusion.unknowns.spec import UnknownKind
@@ -17,7 +17,7 @@ _LEAST_FILLED = 0.1
 _ADVICE = "the export doesn't say which datastores the VMs use, so check each volume's datastore"
 
 
-def follow_used_space(inventory: Inventory, only_disks: Collection[Datastore]) -> None:
+def follow_used_space(inventory: ImportedInventory, only_disks: Collection[Datastore]) -> None:
     """Move the only volume of VMs off their assumed datastore if the space in use contradicts it.
 
     Other datastores than ``only_disks`` may be full of backups, so their figures prove less.
@@ -45,7 +45,7 @@ def follow_used_space(inventory: Inventory, only_disks: Collection[Datastore]) -
         )
 
 
-def mark_guessed_places(inventory: Inventory) -> None:
+def mark_guessed_places(inventory: ImportedInventory) -> None:
     """Mark the VMs whose host has data on another datastore than the one that they were given."""
     with_data = [it for it in inventory.datastores if it.capacity_bytes and it.used_bytes != 0]
     for vm in inventory.vms:
@@ -55,7 +55,10 @@ def mark_guessed_places(inventory: Inventory) -> None:
 
 
 def _likelier(
-    assumed: Datastore, vms: Sequence[Vm], inventory: Inventory, only_disks: Collection[Datastore]
+    assumed: Datastore,
+    vms: Sequence[Vm],
+    inventory: ImportedInventory,
+    only_disks: Collection[Datastore],
 ) -> list[Datastore]:
     """Return the other datastores of ``vms``, if most of their data seems to be there."""
     size_bytes, hosts = _size(vms), {vm.host for vm in vms}

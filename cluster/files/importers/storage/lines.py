@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from cluster.files.importers.inventory import Datastore, Inventory
+from cluster.files.importers.inventory import Datastore, ImportedInventory
 from cluster.files.importers.names import local_name
 from cluster.files.importers.storage_products import Product
 from cluster.files.yaml_text import comment, escaped, listing, mapping, scalar, size
 from fusion.units import MIB, format_duration, parse_duration
 
 
-def storage_lines(inventory: Inventory) -> Iterator[str]:
+def storage_lines(inventory: ImportedInventory) -> Iterator[str]:
     """Yield the lines below the key ``storage``."""
     arrays: dict[str, list[str]] = {}
     lines: dict[str, list[str]] = {"arrays": [], "pools": [], "local": []}

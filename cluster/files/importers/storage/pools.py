@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
-from cluster.files.importers.inventory import Datastore, Host, Inventory, Vm
+from cluster.files.importers.inventory import Datastore, Host, ImportedInventory, Vm
 from cluster.files.importers.storage.witnesses import needs_witness
 from cluster.files.importers.storage_products import ERASURE_CODING, VSAN, Product
 from fusion.units import format_count
@@ -23,7 +23,7 @@ _PREFERRED = re.compile(r"prefer|primary", re.I)
 _SECONDARY = re.compile(r"secondary|(non|not|un)[-_ ]?prefer", re.I)
 
 
-def fit_pools(inventory: Inventory) -> None:
+def fit_pools(inventory: ImportedInventory) -> None:
     """Give pools their members and net sizes, or move them to an array if hosts are too few."""
     for datastore in inventory.pools:
         if ERASURE_CODING.search(datastore.name):
@@ -63,7 +63,7 @@ def _assumption(product: Product) -> str:
     )
 
 
-def _join_parts(inventory: Inventory) -> None:
+def _join_parts(inventory: ImportedInventory) -> None:
     """Join datastores that each report the free space of the same disks, which exists once."""
     parts: dict[Datastore, list[Datastore]] = {}
     for each in sorted(inventory.pools, key=lambda each: -(each.used_bytes or 0)):
@@ -111,7 +111,7 @@ def _keep_own_cluster(datastore: Datastore, vms: Sequence[Vm]) -> None:
         datastore.lacks("mounts by several clusters")
 
 
-def _start_hosts(inventory: Inventory) -> None:
+def _start_hosts(inventory: ImportedInventory) -> None:
     """Leave at most one host of each pool off, since more could block volumes at the launch.
 
     That one keeps the pool degraded, so that it does not seem to tolerate a further failure.
@@ -139,7 +139,7 @@ def _count_once(datastore: Datastore, product: Product, absent: int) -> None:
         datastore.used_bytes = datastore.used_bytes * there // parts
 
 
-def _put_preferred_first(pool: Datastore, inventory: Inventory) -> None:
+def _put_preferred_first(pool: Datastore, inventory: ImportedInventory) -> None:
     """Order the two hosts of a vSAN by their fault domains: the first one wins a split."""
     pool.hosts = sorted(pool.hosts, key=_rank_of_domain)
     first, second = pool.hosts

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from cluster.files.importers.inventory import Datastore, Inventory, Vm
+from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from fusion.base.names import format_names
 from fusion.unknowns.spec import UnknownKind
 
 
-def assume_hosts(inventory: Inventory) -> None:
+def assume_hosts(inventory: ImportedInventory) -> None:
     """Infer the hosts of pools and local datastores from their VMs, if the export names none."""
     for datastore, vms in inventory.vms_by_datastore().items():
         if datastore.names_hosts:
@@ -28,7 +28,7 @@ def assume_hosts(inventory: Inventory) -> None:
                     datastore.lacks("hosts without disks")
 
 
-def place_volumes(inventory: Inventory) -> None:
+def place_volumes(inventory: ImportedInventory) -> None:
     """Give a datastore to volumes without one: one on their VM's host, or else one of their own.
 
     An assumed array would hide that they fail with hosts.
@@ -52,7 +52,7 @@ def place_volumes(inventory: Inventory) -> None:
     inventory.datastores += [unnamed] if unnamed.remarks else []
 
 
-def leave_out_unreached(inventory: Inventory) -> None:
+def leave_out_unreached(inventory: ImportedInventory) -> None:
     """Leave out datastores on hosts of which the file has neither a host nor a volume."""
     unreached = [
         datastore
@@ -65,7 +65,7 @@ def leave_out_unreached(inventory: Inventory) -> None:
         inventory.omitted.append(f"datastores with no volumes and no known host ({names})")
 
 
-def bind_vms(inventory: Inventory) -> None:
+def bind_vms(inventory: ImportedInventory) -> None:
     """Bind VMs to the only host that reaches one of their disks.
 
     A local datastore whose VMs are elsewhere goes to an array, or they could not start.

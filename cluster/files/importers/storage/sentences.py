@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from cluster.files.importers.inventory import Datastore, Inventory, counted
+from cluster.files.importers.inventory import Datastore, ImportedInventory, counted
 from fusion.base.names import format_names
 from fusion.storage.conditions import NEARLY_FULL
 from fusion.units import format_count, format_size
@@ -12,7 +12,7 @@ from fusion.units import format_count, format_size
 _MOST_FULL = 10
 
 
-def pools(inventory: Inventory) -> Iterator[str]:
+def pools(inventory: ImportedInventory) -> Iterator[str]:
     """Yield a sentence for each pool."""
     for each in inventory.datastores:
         if each.product is not None:
@@ -24,7 +24,7 @@ def pools(inventory: Inventory) -> Iterator[str]:
             )
 
 
-def storage_warnings(inventory: Inventory) -> Iterator[str]:
+def storage_warnings(inventory: ImportedInventory) -> Iterator[str]:
     """Yield sentences on what the model lacks, and on degraded and nearly full datastores."""
     lacking: dict[str, list[Datastore]] = {}
     for each in inventory.datastores:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import replace
 
-from cluster.files.importers.inventory import Datastore, Inventory
+from cluster.files.importers.inventory import Datastore, ImportedInventory
 from cluster.files.importers.memory import memory_spec
 from fusion.storage.pool_spec import PoolSpec
 from fusion.storage.swap_files import unreserved_bytes
@@ -13,7 +13,7 @@ from fusion.units import MIB, TIB, format_size
 from fusion.unknowns.spec import UnknownKind
 
 
-def fit_space(inventory: Inventory) -> None:
+def fit_space(inventory: ImportedInventory) -> None:
     """Assume missing capacities, and make volumes thin where they would not fit."""
     sizes, thick = Counter[Datastore | None](), Counter[Datastore | None]()
     for vm in inventory.vms:
@@ -40,7 +40,7 @@ def fit_space(inventory: Inventory) -> None:
         )
 
 
-def allocated_bytes(inventory: Inventory) -> Counter[Datastore | None]:
+def allocated_bytes(inventory: ImportedInventory) -> Counter[Datastore | None]:
     """Return the space that thick volumes and swap files take of each datastore."""
     found = _swap_bytes(inventory)
     for vm in inventory.vms:
@@ -59,7 +59,7 @@ def _fits_racks(pool: Datastore) -> bool:
     return (pool.used_bytes or 0) <= spec.room_bytes(hosts)
 
 
-def _swap_bytes(inventory: Inventory) -> Counter[Datastore | None]:
+def _swap_bytes(inventory: ImportedInventory) -> Counter[Datastore | None]:
     found = Counter[Datastore | None]()
     for vm in inventory.vms:
         if vm.start and vm.cluster.memory_ratio > 1:
@@ -68,7 +68,7 @@ def _swap_bytes(inventory: Inventory) -> Counter[Datastore | None]:
 
 
 def _fit_capacity(
-    datastore: Datastore, volume_bytes: int, swap_bytes: int, inventory: Inventory
+    datastore: Datastore, volume_bytes: int, swap_bytes: int, inventory: ImportedInventory
 ) -> None:
     used_bytes = datastore.used_bytes or 0
     if datastore.capacity_bytes < MIB:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from cluster.files.importers.inventory import Cluster, Datastore, Inventory
+from cluster.files.importers.inventory import Cluster, Datastore, ImportedInventory
 from cluster.files.importers.storage_products import VSAN
 from fusion.unknowns.spec import UnknownKind
 
 
-def recognise_vsans(inventory: Inventory) -> None:
+def recognise_vsans(inventory: ImportedInventory) -> None:
     """Give each cluster of vSAN hosts one vSAN: that of its own datastores with the most VMs."""
     vms_on = inventory.vms_by_datastore()
     settled = {host.cluster for host in inventory.hosts if not host.has_vsan}

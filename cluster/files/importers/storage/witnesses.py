@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from cluster.files.importers.inventory import Host, Inventory
+from cluster.files.importers.inventory import Host, ImportedInventory
 from cluster.files.importers.storage_products import VSAN
 from fusion.base.names import format_names
 
@@ -15,7 +15,7 @@ def needs_witness(hosts: Sequence[Host]) -> bool:
     return len(hosts) == 2 or len({host.fault_domain or host for host in hosts}) == 2
 
 
-def leave_out_witnesses(inventory: Inventory) -> None:
+def leave_out_witnesses(inventory: ImportedInventory) -> None:
     """Leave out witnesses, since studies would call such an empty host unnecessary."""
     sizes = Counter(host.cluster for host in inventory.hosts)
     busy = {vm.cluster for vm in inventory.vms}

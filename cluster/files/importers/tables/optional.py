@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Set
 from contextlib import contextmanager
 
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import ImportedInventory
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Columns, Sheet, Table, table_of
 from fusion.errors import InvalidInput
@@ -32,8 +32,8 @@ def optional(sheet: str) -> Iterator[None]:
 
 
 def without_unreadable(
-    read: Callable[[Set[str]], Inventory], errors: Mapping[str, InvalidInput] | None = None
-) -> Inventory:
+    read: Callable[[Set[str]], ImportedInventory], errors: Mapping[str, InvalidInput] | None = None
+) -> ImportedInventory:
     """Return the inventory that ``read`` makes without the sheets that it is given.
 
     It starts again after each ``UnreadableSheet``, so that nothing of that sheet remains. Sheets

@@ -9,7 +9,7 @@ from itertools import count
 
 import numpy as np
 
-from cluster.roles.faults.inventory import Inventory
+from cluster.roles.faults.inventory import InventoryClient
 from cluster.runtime.injector import Health, Injector
 from cluster.tools.chaos.file.contradictions import excludes
 from fusion.base.seeds import generator
@@ -150,7 +150,7 @@ class RunFaults:
         experiment: Experiment,
         present: Callable[[], PresentDatacenter],
         injector: Injector,
-        inventory: Inventory | None = None,
+        inventory: InventoryClient | None = None,
     ) -> None:
         """``inventory`` is given where real programs run."""
         self._inventory = inventory

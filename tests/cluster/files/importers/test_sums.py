@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from cluster.files.importers.importing import import_export
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import ImportedInventory
 from tests.cluster.files.importers.exports import export
 
 #: One host with 16 * 2,500 = 40,000 MHz, of which it reports 40 % as used: 16,000 MHz.
@@ -27,7 +27,9 @@ b,poweredOn,8,16384,prod,esx1
 """
 
 
-def imported(folder: Path, used: int, memory: int = 20, vms: int = 2, **sheets: str) -> Inventory:
+def imported(
+    folder: Path, used: int, memory: int = 20, vms: int = 2, **sheets: str
+) -> ImportedInventory:
     """Import an export in which each VM has ``used`` MHz, and ``sheets`` replace the usual ones.
 
     The host reports that ``memory`` per cent of its memory are used, and that it has ``vms`` VMs.
