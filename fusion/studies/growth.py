@@ -34,8 +34,8 @@ _ROUNDING = 1e-9
 
 
 @dataclass(frozen=True, slots=True)
-class Outlook:
-    """Number of ``months`` after which VMs no longer fit, and what is short then.
+class Runway:
+    """Capacity runway: the ``months`` until VMs no longer fit, and the ``limit`` that they hit.
 
     ``resources`` has the months after which each of them alone would be used up. ``None`` is longer
     than ``MOST_MONTHS``.
@@ -48,13 +48,13 @@ class Outlook:
 
 @dataclass(frozen=True, slots=True)
 class FullWhen:
-    """Outlook of a cluster: ``now``, and if any one of its hosts may fail, or the number of them
+    """Runway of a cluster: ``now``, and if any one of its hosts may fail, or the number of them
     that was asked for.
     """
 
     cluster: str
-    now: Outlook
-    after_a_failure: Outlook
+    now: Runway
+    after_a_failure: Runway
 
 
 class Fullness(NamedTuple):
@@ -67,15 +67,15 @@ class Fullness(NamedTuple):
     steadily: bool
 
 
-def storage_outlook(stores: Iterable[Fullness], monthly: float, vms: int = 0) -> Outlook:
+def storage_runway(stores: Iterable[Fullness], monthly: float, vms: int = 0) -> Runway:
     """Return when the first of ``stores`` is full, in a cluster with so many ``vms``."""
     found = (
-        Outlook(months, each.name, {"storage": months})
+        Runway(months, each.name, {"storage": months})
         for each in sorted(stores, reverse=True)
         if each.share
         and (months := _months(1 / each.share, monthly, 0 if each.steadily else vms)) is not None
     )
-    return min(found, key=lambda each: each.months or 0, default=Outlook(None, "nothing", {}))
+    return min(found, key=lambda each: each.months or 0, default=Runway(None, "nothing", {}))
 
 
 def _months(factor: float, monthly: float, vms: int) -> int | None:
@@ -94,8 +94,8 @@ def soonest_first(found: Sequence[FullWhen], tolerated: int | None) -> Sequence[
     """Return clusters in the order in which they are full, if so many hosts may fail."""
 
     def months(each: FullWhen) -> float:
-        outlook = each.after_a_failure if tolerated else each.now
-        return inf if outlook.months is None else outlook.months
+        runway = each.after_a_failure if tolerated else each.now
+        return inf if runway.months is None else runway.months
 
     return sorted(found, key=months)
 
@@ -146,9 +146,9 @@ class GrowingCluster:
             [of_pair.get(each, NOWHERE) for each in pair[: self._count].tolist()], dtype=np.int64
         )
 
-    def outlook(self, losses: int, stores: Iterable[Fullness]) -> Outlook:
+    def runway(self, losses: int, stores: Iterable[Fullness]) -> Runway:
         """Return when the cluster is full if any ``losses`` of its hosts may fail at once."""
-        storage = storage_outlook(stores, self._monthly, self._count)
+        storage = storage_runway(stores, self._monthly, self._count)
         resources = {**self._resources(losses), **storage.resources}
         full_storage = inf if storage.months is None else storage.months
         known = [months for months in resources.values() if months is not None]
@@ -161,9 +161,9 @@ class GrowingCluster:
 
         fits = last(holds, most) if holds(0) else -1
         if fits >= MOST_MONTHS:
-            return Outlook(None, "", resources)
+            return Runway(None, "", resources)
         month = fits + 1
-        return Outlook(
+        return Runway(
             month, storage.limit if month >= full_storage else self._limit(month), resources
         )
 

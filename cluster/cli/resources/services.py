@@ -28,7 +28,7 @@ from fusion.health.accounts.words import (
     format_span,
     format_wait,
     main_phase,
-    outlook,
+    recovery_estimate,
 )
 from fusion.units import format_count, format_duration
 
@@ -127,7 +127,7 @@ def _outage_lines(outage: OutageAccount, now_s: float) -> Iterator[str]:
     for row in cause_rows(outage):
         yield f"{format_span(row.seconds):>8}  {row.text()}"
     if outage.is_open:
-        yield from (f"  {line}" for line in outlook(outage, now_s).lines())
+        yield from (f"  {line}" for line in recovery_estimate(outage, now_s).lines())
 
 
 def _downtime(row: Row) -> str:

@@ -148,10 +148,10 @@ def full_when_table(found: Sequence[FullWhen]) -> Markup:
     rows: list[Cells] = [
         (
             name,
-            *(shown_months(outlook.months) for outlook in outlooks),
-            resource_name(outlooks[0].limit),
+            *(shown_months(runway.months) for runway in runways),
+            resource_name(runways[0].limit),
         )
-        for name, *outlooks in ((each.cluster, each.now, each.after_a_failure) for each in ordered)
+        for name, *runways in ((each.cluster, each.now, each.after_a_failure) for each in ordered)
     ]
     headings = ("Cluster", "#Months", "#With N+1 reserve", "Runs out first")
     return grid("Months until full", headings, rows)
@@ -241,9 +241,9 @@ def _placement_rows(found: Sequence[FewestHosts]) -> Iterator[Row]:
 def _full_when_rows(found: Sequence[FullWhen]) -> Iterator[Row]:
     yield ("cluster", "any_host_may_fail", "months", "limit")
     for each in found:
-        for may_fail, outlook in enumerate((each.now, each.after_a_failure)):
-            months = "" if outlook.months is None else outlook.months
-            yield (each.cluster, may_fail, months, outlook.limit)
+        for may_fail, runway in enumerate((each.now, each.after_a_failure)):
+            months = "" if runway.months is None else runway.months
+            yield (each.cluster, may_fail, months, runway.limit)
 
 
 def _oversized_rows(answer: TooLarge) -> Iterator[tuple[object, ...]]:

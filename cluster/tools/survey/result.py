@@ -501,7 +501,7 @@ def _spot(
     survey: Survey, number: int, findings: Sequence[Finding], assumed: Collection[Failure]
 ) -> WeakSpot:
     result, case = findings[0].result, findings[0].result.case
-    reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
+    reasons = Reasons(survey.run.datacenter, survey.impact, survey.run.placement)
     why = {finding.service: reasons.of(result, finding.service) for finding in findings}
     effects = _effects(result.harms, why, survey.run.datacenter)
     return WeakSpot(
@@ -523,7 +523,7 @@ def _spot(
 
 def _singles(survey: Survey) -> list[SingleFailure]:
     """Return the single failures that were tried, the most harmful to services first."""
-    reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
+    reasons = Reasons(survey.run.datacenter, survey.impact, survey.run.placement)
     ranks = {result.case: rank for rank, result in enumerate(ranked_singles(survey), 1)}
     assumed = assumed_failures(survey)
     found = [

@@ -70,7 +70,7 @@ from cluster.tools.survey.analysis.harm import (
     TrialResult,
     ended_s,
 )
-from cluster.tools.survey.analysis.outlook import Outlook, Room
+from cluster.tools.survey.analysis.impact import ImpactModel, Room
 from cluster.tools.survey.analysis.trial_order import most_harmful_first
 from cluster.tools.survey.costs.absences import Absences
 from cluster.tools.survey.costs.pair_costs import PairBounds, Risk
@@ -210,10 +210,10 @@ class Survey:
         #: All single failures, deaths first.
         self.failures = surveyed_failures(run.datacenter, is_quick=is_quick)
         #: Estimates the effects of failures from the placement, without a trial.
-        self.outlook = Outlook(run.datacenter)
+        self.impact = ImpactModel(run.datacenter)
         #: Relation between single failures. Only a quick survey tells VMs outside services apart,
         #: since pairs of failures would multiply the classes that these add.
-        self.equality = Equality(self.outlook, run.placement, counts_all_vms=is_quick)
+        self.equality = Equality(self.impact, run.placement, counts_all_vms=is_quick)
         #: Classes of ``failures`` by that relation. The first member of each is the one to try.
         self.classes = self.equality.classes(self.failures)
         #: The member of ``classes`` that each failure is in.
@@ -223,9 +223,9 @@ class Survey:
         #: Relation between the first failures of pairs.
         self._first_equality = self.equality.with_spread() if self._is_small else self.equality
         #: Times for which parts and their VMs are still missing after a repair.
-        self._absences = Absences(self.outlook, self.equality.room, run.lasts_s)
+        self._absences = Absences(self.impact, self.equality.room, run.lasts_s)
         #: Upper bounds of what a pair adds to the forecast, which are known before its trial.
-        self.bounds = PairBounds(self.outlook, self._absences, run.lasts_s)
+        self.bounds = PairBounds(self.impact, self._absences, run.lasts_s)
         #: Cache of ``_classes_of_firsts``; None until that has finished once.
         self._first_classes: list[list[Failure]] | None = None
         #: The last complete plan of pairs; None before there is one. ``revise`` keeps it.
@@ -274,7 +274,7 @@ class Survey:
     @cached_property
     def singles_by_harm(self) -> list[Failure]:
         """The first failure of each class, in the order of the trials."""
-        return most_harmful_first(self.classes, self.outlook, self.equality.room)
+        return most_harmful_first(self.classes, self.impact, self.equality.room)
 
     def try_singles(self, interrupted: Callable[[], bool] = never_interrupted) -> None:
         """Try one failure of each class, the most harmful first."""
@@ -477,7 +477,7 @@ class Survey:
         first_cells = self._cells_of(first)
         interacting = (it for it in self._deaths if not first_cells.isdisjoint(self._cells_of(it)))
         candidates = [each for each in interacting if self._can_meet(first, each)]
-        dead_hosts = self.outlook.hosts_of(first)
+        dead_hosts = self.impact.hosts_of(first)
         # A pair is not to blame for VMs that find no other host after one of its deaths alone.
         homeless_by_first = room_at_launch.homeless(dead_hosts)
         for phase in self._phases(first_result):
@@ -487,8 +487,8 @@ class Survey:
             unrelated: dict[str, _PlannedPair] = {}  # by the role of the second part
             for seconds in second_equality.classes(_until(interrupted, candidates)):
                 second = seconds[0]
-                homeless_by_second = room_at_launch.homeless(self.outlook.hosts_of(second))
-                score = self.outlook.score(
+                homeless_by_second = room_at_launch.homeless(self.impact.hosts_of(second))
+                score = self.impact.score(
                     first,
                     second,
                     alone=homeless_by_first | homeless_by_second,
@@ -507,7 +507,7 @@ class Survey:
                     second_equality=second_equality,
                 )
                 looks_harmless = score < _HARMFUL_SCORE
-                if looks_harmless and self.outlook.apart(first, second, room_at_launch):
+                if looks_harmless and self.impact.apart(first, second, room_at_launch):
                     role = second.part.role
                     unrelated[role] = _merged(pair, unrelated.get(role))
                 else:
@@ -522,11 +522,11 @@ class Survey:
 
     def _can_meet(self, first: Failure, second: Failure) -> bool:
         """Return whether ``second`` is a death that can follow ``first``: it stops other parts."""
-        first_hosts = self.outlook.hosts_of(first)
-        second_hosts = self.outlook.hosts_of(second)
+        first_hosts = self.impact.hosts_of(first)
+        second_hosts = self.impact.hosts_of(second)
         if DISKS in (first.part.role, second.part.role):  # disks can be lost on a host that runs
-            first_hosts = frozenset(self.outlook.pools.taken_by(first))
-            second_hosts = frozenset(self.outlook.pools.taken_by(second))
+            first_hosts = frozenset(self.impact.pools.taken_by(first))
+            second_hosts = frozenset(self.impact.pools.taken_by(second))
         return second.deadly and first.part != second.part and first_hosts.isdisjoint(second_hosts)
 
     def _examine(self, result: TrialResult, pair: _PlannedPair, rank: int) -> None:
@@ -653,7 +653,7 @@ class Survey:
         room_before = self.equality.room
         room_after = room_before
         if new_hosts:
-            room_after = Room(self.outlook, {**room_before.placement, **new_hosts})
+            room_after = Room(self.impact, {**room_before.placement, **new_hosts})
 
         if first.recoveries:
             detect_s = dict(first.recoveries[0].phases).get("detect", 0.0)
@@ -666,12 +666,12 @@ class Survey:
             delay_s = round(mid_boot_s - FIRST_S)
             yield _RecoveryPhase(WHILE_BOOTING, delay_s, room=room_after, down=lost_vms)
 
-        on_dead_part = self.outlook.running_on(failure.part, room_after)
+        on_dead_part = self.impact.running_on(failure.part, room_after)
         still_down = lost_vms - {each.vm for each in restarts}
         still_down |= on_dead_part & room_before.placement.keys()
         recovered_s = max(map(ended_s, restarts), default=FIRST_S)
         # A pool, a datastore on the disks of hosts, halts I/O for a while when it loses a host.
-        stalls_a_pool = self.outlook.pools.taken_by(failure) & self.outlook.pools.hosts
+        stalls_a_pool = self.impact.pools.taken_by(failure) & self.impact.pools.hosts
         if stalls_a_pool:
             recovered_s = max(recovered_s, FIRST_S + stall_s(self.run.datacenter))
         delay_s = round(recovered_s - FIRST_S + _AFTER_RECOVERY_S)

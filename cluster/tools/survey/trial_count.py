@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 from cluster.files.datacenter.room import foreseen_launch
 from cluster.tools.survey.analysis.equality import Equality
 from cluster.tools.survey.analysis.failures import surveyed_failures
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.services import services_of
 from fusion.cells.size import is_large
 from fusion.cells.split import cells_of, joined_by
@@ -62,7 +62,7 @@ def _count_trials(datacenter: Datacenter, *, is_quick: bool) -> int:
     surveyed = services_of(with_own_links(datacenter))
     launch = foreseen_launch(surveyed)
     placement = {vm: launch.hosts.names[row] for vm, row in launch.row_of.items()}
-    equality = Equality(Outlook(surveyed), placement, counts_all_vms=is_quick)
+    equality = Equality(ImpactModel(surveyed), placement, counts_all_vms=is_quick)
     return len(equality.classes(surveyed_failures(surveyed, is_quick=is_quick)))
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from fusion.base.names import format_names
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
-from fusion.health.accounts.words import MOST_NAMES, format_span, outlook
+from fusion.health.accounts.words import MOST_NAMES, format_span, recovery_estimate
 
 #: Services that a group names, each with its downtime.
 _MOST_SERVICES = 5
@@ -36,7 +36,7 @@ class OpenOutage:
         if self.vms:
             names = format_names([each.name for each in self.vms], MOST_NAMES)
             parts.append(f"VMs {names}" if len(self.vms) > 1 else f"VM {names}")
-        return [f"down: {'; '.join(parts)}", *outlook(self.last_to_return, now_s).lines()]
+        return [f"down: {'; '.join(parts)}", *recovery_estimate(self.last_to_return, now_s).lines()]
 
 
 def open_outages(accounts: Iterable[OutageAccount]) -> list[OpenOutage]:

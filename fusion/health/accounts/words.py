@@ -126,8 +126,8 @@ def causes_of_outages(
     return found
 
 
-class Outlook(NamedTuple):
-    """Clauses on an open outage."""
+class RecoveryEstimate(NamedTuple):
+    """Clauses on an open outage: what it is waiting for, for how long, and what follows."""
 
     #: Its present waits. With a timer, this is one wait.
     now: tuple[str, ...]
@@ -145,19 +145,19 @@ class Outlook(NamedTuple):
         return [now, f"then: {self.then}"] if self.then else [now]
 
 
-def outlook(account: OutageAccount, now_s: float) -> Outlook:
+def recovery_estimate(account: OutageAccount, now_s: float) -> RecoveryEstimate:
     """Return what an open account waits for, and until when."""
     awaited = account.awaited
     if endless := [wait for wait in awaited if not wait.has_timer]:
         is_known = any(wait.cause.spec.ending is not Ending.UNKNOWN for wait in endless)
         end = NO_TIMER if is_known else NO_KNOWN_END
-        return Outlook(tuple(map(format_wait, endless)), end, has_timer=False)
+        return RecoveryEstimate(tuple(map(format_wait, endless)), end, has_timer=False)
     wait = awaited[0]
     end = f"about {format_span(max(wait.due_s - now_s, 1.0))} left"
     then = "; ".join(_format_steps(wait))
     if wait.returns_s == math.inf:
-        return Outlook((format_wait(wait),), NO_TIMER, has_timer=False, then=then)
-    return Outlook((format_wait(wait),), end, has_timer=True, then=then)
+        return RecoveryEstimate((format_wait(wait),), NO_TIMER, has_timer=False, then=then)
+    return RecoveryEstimate((format_wait(wait),), end, has_timer=True, then=then)
 
 
 def _format_steps(wait: Wait) -> Iterator[str]:

@@ -27,7 +27,7 @@ _LEAST = 12
 #: Samples to which a line is fitted.
 _FITTED = 10
 
-#: Allowance for the rounding of an outlook.
+#: Allowance for the rounding of a predicted load.
 ALLOWANCE = 1e-9
 
 #: Placeholder for a sample that a host does not have, above all others.
@@ -159,7 +159,7 @@ class Regression:
         return (intercept + slope * (_FITTED + 1)) * self.safety >= 1
 
 
-def outlook(weights: Floats, history: Floats) -> Floats:
+def predicted_load(weights: Floats, history: Floats) -> Floats:
     """Return the weighted sums ``[N]`` of ``history`` ``[S, N]``, which add up as loads do.
 
     They are NaN where they do not decide about overload, as with a short history.

@@ -10,7 +10,7 @@ import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
 from fusion.studies.decisions.curves import POINTS, Curves
-from fusion.studies.decisions.overload import ALLOWANCE, Overload, outlook
+from fusion.studies.decisions.overload import ALLOWANCE, Overload, predicted_load
 
 #: Allowance for the rounding of costs.
 _ROUNDING_W = 1e-9
@@ -67,7 +67,7 @@ _COLUMNS = (
     "_free",
 )
 
-#: Demand, use and free memory of a host, the least rise of its costs, its outlook and its history.
+#: Demand, use and free memory of a host, the least rise of its costs, predicted load and history.
 _Holding = tuple[float, float, float, float, float, Floats]
 
 
@@ -79,7 +79,7 @@ class Targets:
 
     Costs are computed for many VMs at once. Those of a host that takes a VM then rise by the least
     that this may add, and are computed again only if the host would be chosen. ``_cost`` leaves
-    out the hosts whose outlook a VM would raise too far, and ``_any_cost`` has them too.
+    out the hosts whose predicted load a VM would raise too far, and ``_any_cost`` has them too.
     """
 
     def __init__(self, every_host: Hosts, held: Held, overload: Overload, hosts: Ints) -> None:
@@ -97,8 +97,8 @@ class Targets:
         self._free = (every_host.memory - held.memory)[hosts]
         history = held.history[:, hosts]
         self._history_of = list(np.ascontiguousarray(history.T))
-        expected = np.where(self._used > 0, outlook(overload.weights, history), np.nan)
-        self._outlook_of: list[float] = expected.tolist()
+        expected = np.where(self._used > 0, predicted_load(overload.weights, history), np.nan)
+        self._predicted_of: list[float] = expected.tolist()
         self._list()
 
     def _list(self) -> None:
@@ -119,7 +119,7 @@ class Targets:
         for name in _COLUMNS:
             setattr(self, name, getattr(self, name)[chosen])
         self._history_of = list(compress(self._history_of, chosen.tolist()))
-        self._outlook_of = list(compress(self._outlook_of, chosen.tolist()))
+        self._predicted_of = list(compress(self._predicted_of, chosen.tolist()))
         self._list()
 
     def room_mhz(self) -> Floats:
@@ -144,11 +144,11 @@ class Targets:
         self._cost = self._any_cost = self._costs(vms)
         self._added, self._added_of = np.zeros(len(self.hosts)), [0.0] * len(self.hosts)
         self._history_mhz, self._shares = vms.history_mhz.T, dict[float, Floats]()
-        self._outlook_mhz = [math.nan] * len(self._needs)
+        self._predicted_mhz = [math.nan] * len(self._needs)
         if self._overload.weights.size:
-            added_mhz = outlook(self._overload.weights, vms.history_mhz)
-            self._outlook_mhz = added_mhz.tolist()
-            expected = added_mhz[:, None] / self._capacity + self._outlook_of
+            added_mhz = predicted_load(self._overload.weights, vms.history_mhz)
+            self._predicted_mhz = added_mhz.tolist()
+            expected = added_mhz[:, None] / self._capacity + self._predicted_of
             self._cost = np.where(expected > 1 + ALLOWANCE, math.inf, self._cost)
 
     def place(self, vms: range, *, together: bool) -> list[int]:
@@ -170,7 +170,7 @@ class Targets:
             if place < 0 and together:
                 for changed, (*held, expected, history) in before.items():
                     self._hold(changed, *held)
-                    self._outlook_of[changed], self._history_of[changed] = expected, history
+                    self._predicted_of[changed], self._history_of[changed] = expected, history
                 return []
             found.append(place)
             if place < 0:
@@ -179,14 +179,14 @@ class Targets:
             wanted, used = self._wanted_of[place], self._used_of[place]
             free, added = self._free_of[place], self._added_of[place]
             if together and place not in before:
-                expected, history = self._outlook_of[place], self._history_of[place]
+                expected, history = self._predicted_of[place], self._history_of[place]
                 before[place] = wanted, used, free, added, expected, history
             added += self._least_of[place] * demand_mhz - _ROUNDING_W
             self._hold(place, wanted + demand_mhz, used + demand_mhz, free - memory, added)
             if self._looks_back:
                 self._history_of[place] = self._history_with(number, place)
-                rise = self._outlook_mhz[number] / self._capacity_of[place]
-                self._outlook_of[place] += rise
+                rise = self._predicted_mhz[number] / self._capacity_of[place]
+                self._predicted_of[place] += rise
                 if self._cost is not self._any_cost and not rise >= 0:
                     self._cost[:, place] = self._any_cost[:, place]  # it may take more VMs now
         return found
@@ -240,7 +240,7 @@ class Targets:
     def _overloads(self, number: int, place: int) -> bool:
         """Return whether a VM would overload the host at ``place``, given its history."""
         capacity = self._capacity_of[place]
-        expected: float = self._outlook_of[place] + self._outlook_mhz[number] / capacity
+        expected: float = self._predicted_of[place] + self._predicted_mhz[number] / capacity
         if abs(expected - 1) > ALLOWANCE:  # not if it is NaN
             return expected > 1
         if not self._used_of[place]:

@@ -8,7 +8,7 @@ from fusion.studies.decisions.overload import (
     Quartiles,
     Regression,
     Threshold,
-    outlook,
+    predicted_load,
 )
 
 
@@ -28,11 +28,11 @@ def test_one_host_is_judged_as_many_are(policy, samples):
 
 
 @pytest.mark.parametrize("samples", [9, 10, 30])
-def test_the_outlook_of_a_host_is_the_sum_over_its_vms_and_decides_as_its_line_does(samples):
+def test_the_predicted_load_of_a_host_is_the_sum_over_its_vms_and_decides_as_its_line_does(samples):
     draw = np.random.default_rng(samples)
     parts = draw.uniform(0, 0.4, (4, samples, 400)) * draw.integers(0, 2, (4, 1, 400))
     history, policy = parts.sum(axis=0), Regression()
-    found = sum(outlook(policy.weights, part) for part in parts)
+    found = sum(predicted_load(policy.weights, part) for part in parts)
     known = np.isfinite(found)
     assert known.any() == (samples >= 10)
     over = policy.over(history[0], history)

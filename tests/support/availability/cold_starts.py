@@ -210,5 +210,5 @@ def reasons_of_failure(file, words):
         survey = Survey(run)
         survey.classes = [[each] for each in survey.failures if str(each) == words]
         survey.try_singles()
-        reasons = Reasons(run.datacenter, survey.outlook, run.placement)
+        reasons = Reasons(run.datacenter, survey.impact, run.placement)
         return {it.service: reasons.of(it.result, it.service) for it in survey.findings}

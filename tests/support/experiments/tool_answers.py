@@ -104,7 +104,7 @@ def survey_answer(datacenter, host: str, question: Question) -> Lost:
         [result] = run.known.values()
     assert not (result.problem or result.unfinished), result
     rate = next(iter(rates_of(datacenter, death)))
-    costs_s = costs_of(survey.outlook, survey.measured[0], {}, rate, question.lasts_s)
+    costs_s = costs_of(survey.impact, survey.measured[0], {}, rate, question.lasts_s)
     return {
         name: math.inf if result.harms[name].needs_operator else float(each_s.mean())
         for name, each_s in costs_s.items()

@@ -15,7 +15,7 @@ from cluster.files import datacenter_json
 from cluster.roles.gateway.services.senders import SenderRequests
 from cluster.roles.vrm.api import observation
 from cluster.roles.vrm.inventory.wait_log import WaitLog
-from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
+from cluster.roles.vrm.waits.restart_estimates import RestartEstimator
 from cluster.simulated.world.power import SimulatedPowerSupply
 from cluster.tools.chaos.observation.services import ObservedServices
 from cluster.tools.fault_forecast import program
@@ -223,9 +223,9 @@ def fencing_never_ends() -> Bug:
 
 def promise_leaves_out_a_delay() -> Bug:
     def wrong(before_delays):
-        return lambda outlook, vm, plan, waits: []
+        return lambda estimator, vm, plan, waits: []
 
-    return replaced(RestartOutlook, "_before_delays", wrong)
+    return replaced(RestartEstimator, "_before_delays", wrong)
 
 
 @contextmanager

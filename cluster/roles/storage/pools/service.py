@@ -13,9 +13,9 @@ from cluster.rpc.v1.pools_pb2_grpc import ArrayPoolsServicer
 from fusion.base.names import some_of
 from fusion.base.reasons import ObstacleKind, blocked_by
 from fusion.errors import Refused
-from fusion.storage.pool_outlook import PoolOutlook
 from fusion.storage.pool_sentences import rebuild_clause
 from fusion.storage.pool_spec import Condition, Departure
+from fusion.storage.rebuild_estimates import RebuildEstimator
 from fusion.storage.replication import Pool, RebuildStep
 from fusion.storage.volumes import Volumes
 
@@ -26,7 +26,7 @@ class PoolService(ArrayPoolsServicer):
     def __init__(self, keeper: PoolKeeper, volumes: Volumes) -> None:
         self._keeper = keeper
         self._volumes = volumes
-        self._outlooks = defaultdict[str, PoolOutlook](PoolOutlook)
+        self._rebuild_estimators = defaultdict[str, RebuildEstimator](RebuildEstimator)
         self._number = 0  # of the latest list of withdrawn hosts
 
     @unary
@@ -37,7 +37,7 @@ class PoolService(ArrayPoolsServicer):
         for name, pool in keeper.pools.items():
             if pool.condition is not Condition.HEALTHY or pool.absences:
                 reply.pools.append(status_of(name, pool))
-            for waiting, end_s in self._outlooks[name].ends_of_waits(pool).items():
+            for waiting, end_s in self._rebuild_estimators[name].ends_of_waits(pool).items():
                 reply.ends.add(datastore=name, condition=waiting, left_s=end_s - pool.now_s)
         if request.version != keeper.version and keeper.unserved:
             for vm in dict.fromkeys([*self._volumes, *self._volumes.shares]):

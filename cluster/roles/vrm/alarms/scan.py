@@ -31,7 +31,7 @@ class ThresholdScan:
         self._every_s = max(EVERY_S, self.core.interval_s)
         self._last: dict[str, Levels] = {}  # findings of the last scan
         self.core.hooks.add_skip_conditions.follow(
-            lambda outlook: outlook.intervals_s.add(self._every_s)
+            lambda conditions: conditions.intervals_s.add(self._every_s)
         )
 
     async def run(self) -> None:

@@ -10,8 +10,8 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.waits.array_waits import ArrayWaits
 from cluster.roles.vrm.waits.host_boots import HostBoots
-from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
-from cluster.roles.vrm.waits.room_outlook import RoomOutlook
+from cluster.roles.vrm.waits.restart_estimates import RestartEstimator
+from cluster.roles.vrm.waits.room_estimates import RoomEstimator
 from cluster.roles.vrm.waits.service import WaitsService
 from cluster.roles.vrm.waits.site_power import SitePowerWatch
 from cluster.roles.vrm.waits.vm_conditions import VmConditions
@@ -35,10 +35,10 @@ def build(
         stopped = dict.fromkeys(conditions.stopped_vms(), FIRST_SEEN)
         return stopped | dict(availability.silent_hosts.lost_vms())
 
-    room = RoomOutlook(core, availability.restarts.placer)
+    room = RoomEstimator(core, availability.restarts.placer)
     priorities = availability.restarts.priorities
-    outlook = RestartOutlook(core, boots, arrays, availability.given_up, room, priorities)
-    watch = WaitWatch(core, outlook, lost_vms)
+    estimator = RestartEstimator(core, boots, arrays, availability.given_up, room, priorities)
+    watch = WaitWatch(core, estimator, lost_vms)
     core.hooks.declare_waits.follow(conditions.declare_waits)
     core.hooks.swept.follow(boots.poll_power)
     core.hooks.swept.follow(site_power.poll)

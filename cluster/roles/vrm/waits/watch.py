@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from cluster.roles.vrm.availability.pending_losses import restarts_from_copy
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
-from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
+from cluster.roles.vrm.waits.restart_estimates import RestartEstimator
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Skip
 from fusion.health.accounts.causes import WaitCause
@@ -48,11 +48,11 @@ class WaitWatch:
     """Updates the log of waits, and records the absences of the VRM itself as waits."""
 
     def __init__(
-        self, core: Core, outlook: RestartOutlook, lost_vms: Callable[[], Mapping[Vm, float]]
+        self, core: Core, estimator: RestartEstimator, lost_vms: Callable[[], Mapping[Vm, float]]
     ) -> None:
         self._lost_vms = lost_vms
         self._core = core
-        self._outlook = outlook
+        self._estimator = estimator
         self._is_restarted = core.generation > 1
         self._looked_s = core.clock.now()
         if self._is_restarted:
@@ -81,7 +81,7 @@ class WaitWatch:
         try:
             self._core.hooks.declare_waits(declared)
             lost_s = {vm: at_s for vm, at_s in self._lost_vms().items() if self._is_awaited(vm)}
-            return self._outlook.complete(list(filter(self._is_outage, declared)), lost_s)
+            return self._estimator.complete(list(filter(self._is_outage, declared)), lost_s)
         except Exception:  # a defect here must cost explanations, and not the failovers
             log.exception("failed to determine what VMs are waiting for")
             return []

@@ -10,7 +10,7 @@ from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.silences import with_ends
 from fusion.health.accounts.waits import Wait
-from fusion.health.accounts.words import format_need, format_wait, outlook
+from fusion.health.accounts.words import format_need, format_wait, recovery_estimate
 
 
 def wait_row(wait: Wait) -> Row:
@@ -37,9 +37,9 @@ def wait_of(row: Row) -> Wait:
     )
 
 
-def outlook_row(account: OutageAccount, now_s: float) -> Row:
+def estimate_row(account: OutageAccount, now_s: float) -> Row:
     """Return what an open account waits for. The page counts down to ``due``, or shows ``end``."""
-    words = outlook(account, now_s)
+    words = recovery_estimate(account, now_s)
     return {
         "began": written(now_s),
         "now": list(words.now),
@@ -51,8 +51,8 @@ def outlook_row(account: OutageAccount, now_s: float) -> Row:
     }
 
 
-def account_row(outage: OutageAccount, facts: Facts, outlooks: Sequence[Row]) -> Row:
-    """Return one uninterrupted outage, with those of ``outlooks`` that were made during it."""
+def account_row(outage: OutageAccount, facts: Facts, estimates: Sequence[Row]) -> Row:
+    """Return one uninterrupted outage, with those of ``estimates`` that were made during it."""
     phases = [row for phase in outage.phases for row in _phase_rows(outage, phase, facts)]
     if outage.is_open:
         phases[-1]["ended"] = None
@@ -68,7 +68,7 @@ def account_row(outage: OutageAccount, facts: Facts, outlooks: Sequence[Row]) ->
         "subject": first.wait.subject,
         "fault": fault_row(first.fault) if first.fault else None,
         "phases": phases,
-        "outlooks": [row for row in outlooks if began_s <= row["began"] <= end_of(ended_s)],
+        "outlooks": [row for row in estimates if began_s <= row["began"] <= end_of(ended_s)],
     }
 
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from cluster.telemetry.metrics.outages import OutageFigures
 from cluster.telemetry.state_history.accounts.fact_sources import FactSources, Horizon
-from cluster.telemetry.state_history.accounts.rows import account_row, outlook_row, wait_row
+from cluster.telemetry.state_history.accounts.rows import account_row, estimate_row, wait_row
 from cluster.telemetry.state_history.accounts.totals import AccountTotals
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.source import Row, end_of
@@ -32,7 +32,8 @@ class AccountTables:
     """Has a row for each wait, and for each uninterrupted outage of a service or a VM.
 
     The phases of an outage are rewritten until it has settled, since its end decides which waits
-    have counted. Its ``outlooks`` keep what it was waiting for at each instant.
+    have counted. Its recovery estimates (stored as ``outlooks``) keep what it was waiting for at
+    each instant.
     """
 
     def __init__(self, datacenter: Datacenter, sources: FactSources) -> None:
@@ -94,16 +95,16 @@ class AccountTables:
         facts = await self._sources.read(now_s, self._waits, horizon)
         accounts = all_accounts(facts)
         self._totals.add_settled(row for key, row in self._unsettled.items() if key not in before)
-        outlooks: dict[tuple[str, str], list[Row]] = {}
+        estimates: dict[tuple[str, str], list[Row]] = {}
         for row in before.values():
-            outlooks.setdefault((row["kind"], row["name"]), []).extend(row["outlooks"])
+            estimates.setdefault((row["kind"], row["name"]), []).extend(row["outlooks"])
         self._unsettled = {}
         for account in accounts:
-            own = outlooks.get((account.kind, account.name), [])
+            own = estimates.get((account.kind, account.name), [])
             for outage in account.outages():
                 row = account_row(outage, facts, own)
                 if outage.is_open:
-                    _add_outlook(row["outlooks"], outlook_row(outage, now_s))
+                    _add_estimate(row["outlooks"], estimate_row(outage, now_s))
                 if end_of(row["ended"]) >= settled_s:
                     self._unsettled[f"{row['began']} {row['kind']} {row['name']}"] = row
         patch.replace_rows("accounts", before, self._unsettled)
@@ -140,10 +141,10 @@ class AccountTables:
         return max(min([now_s + POLL_S, *coming_s]), math.nextafter(now_s, math.inf))
 
 
-def _add_outlook(outlooks: list[Row], new: Row) -> None:
+def _add_estimate(estimates: list[Row], new: Row) -> None:
     """Append ``new`` unless it says the same as the last one."""
-    if outlooks and all(outlooks[-1][key] == new[key] for key in ("now", "end", "then")):
-        ends_s = [max(end_of(row["due"]), new["began"]) for row in (outlooks[-1], new)]
+    if estimates and all(estimates[-1][key] == new[key] for key in ("now", "end", "then")):
+        ends_s = [max(end_of(row["due"]), new["began"]) for row in (estimates[-1], new)]
         if math.isclose(*ends_s, abs_tol=_SAME_S):
             return
-    outlooks.append(new)
+    estimates.append(new)

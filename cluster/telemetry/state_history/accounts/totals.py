@@ -69,15 +69,15 @@ class AccountTotals:
         )
 
     def _lasting(self, row: Row) -> LastingOutage:
-        outlook = row["outlooks"][-1]
-        # The words of an outlook begin with a wait that no timer ends, if there is one.
-        wait = min(outlook["waits"], key=lambda each: each["due"] is not None)
+        estimate = row["outlooks"][-1]
+        # The words of a recovery estimate begin with a wait that no timer ends, if there is one.
+        wait = min(estimate["waits"], key=lambda each: each["due"] is not None)
         return LastingOutage(
             account=self._labels(row),
             cause=wait["cause"],
-            wait=outlook["now"][0],
+            wait=estimate["now"][0],
             began_s=row["began"],
-            returns_s=end_of(outlook["returns"]),
+            returns_s=end_of(estimate["returns"]),
         )
 
     def _labels(self, row: Row) -> AccountLabels:

@@ -38,7 +38,7 @@ def conditions_of(
     """Yield everything on which health depends, but for the numbers of VMs."""
     for loss in losses:
         yield loss.kind, loss.name, loss.from_s, loss.to_s
-    yield from _outlooks(source)
+    yield from _recovery_estimates(source)
     for sort, shown in (
         (HostTrouble.DEAD, HostDisplayState.FAILED),
         (HostTrouble.SILENT, HostDisplayState.SILENT),
@@ -80,20 +80,20 @@ def _service_outages(
         yield "recent outage", outage, outage.ended_s, outage.expires_s
 
 
-def _outlooks(source: Source) -> Iterator[Condition]:
-    """Yield the outlooks of all accounts. The first one of each counts from its beginning."""
+def _recovery_estimates(source: Source) -> Iterator[Condition]:
+    """Yield the recovery estimates of each account. The first counts from its beginning."""
     if not source.has_accounts:
         yield "without accounts", None, -math.inf, math.inf
     for row in source.table("accounts").values():
-        later_s = (outlook["began"] for outlook in row["outlooks"][1:])
+        later_s = (estimate["began"] for estimate in row["outlooks"][1:])
         edges_s = [row["began"], *later_s, end_of(row["ended"])]
-        for number, outlook in enumerate(row["outlooks"]):
-            yield "account", (row, outlook), edges_s[number], edges_s[number + 1]
+        for number, estimate in enumerate(row["outlooks"]):
+            yield "account", (row, estimate), edges_s[number], edges_s[number + 1]
 
 
-def _open_account(row: Row, outlook: Row, now_s: float) -> OutageAccount:
+def _open_account(row: Row, estimate: Row, now_s: float) -> OutageAccount:
     """Return an account as far as health needs it: with its beginning and its open waits."""
-    awaited = tuple(map(wait_of, outlook["waits"]))
+    awaited = tuple(map(wait_of, estimate["waits"]))
     phase = Phase(wait=awaited[0], from_s=row["began"], to_s=now_s, lost_s=now_s - row["began"])
     return OutageAccount(AccountKind(row["kind"]), row["name"], (phase,), awaited)
 
@@ -167,7 +167,7 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
         has_unmeasured=bool(values["unmeasured"]),
         never_answered=list(dict.fromkeys(values["never answered"])),
         unanswered=list(dict.fromkeys(values[LossKind.CLIENT])),
-        accounts=[_open_account(row, outlook, counts[0]) for row, outlook in values["account"]],
+        accounts=[_open_account(row, estimate, counts[0]) for row, estimate in values["account"]],
         recent_outages=values["recent outage"],
         vms=vms,
         programs=ProgramTroubles(

@@ -44,7 +44,7 @@ from fusion.health.accounts.words import (
     format_need,
     format_span,
     format_wait,
-    outlook,
+    recovery_estimate,
 )
 from fusion.health.vm_fates.fates import VmFate
 from fusion.health.vm_fates.words import format_fates, format_still_down
@@ -150,8 +150,8 @@ def account_rows(account: OutageAccount, *, is_brief: bool = False) -> Iterator[
 
 
 def _still_down(account: OutageAccount, *, is_brief: bool) -> Remark:
-    """Return the outlook of an open account, without the wait that its last row has."""
-    ahead = outlook(account, account.phases[-1].to_s)
+    """Return the recovery estimate of an open account, without the wait that its last row has."""
+    ahead = recovery_estimate(account, account.phases[-1].to_s)
     last = format_wait(cause_rows(account)[-1].phase.wait)
     end = ahead.end.partition(";")[0] if is_brief else ahead.end
     clauses = [*(wait for wait in ahead.now if wait != last), end]

@@ -50,7 +50,7 @@ def lead(answer: Answer, remedies: Sequence[str] = ()) -> list[Child]:
     if (account := answer.account) is not None:
         need = element("h3", f"Why: {format_need(account)}")
         bar = element("div", need, account_bar(account), class_="account")
-        why = why[-1:] if account.is_open else ()  # the bar has all but the outlook
+        why = why[-1:] if account.is_open else ()  # the bar has all but the recovery estimate
     caveats = (caveat for caveat in answer.caveats if not caveat.is_detail)
     remarks = (*why, *answer.faults, *caveats, *answer.other_services, *answer.part)
     pairs = [[element("dt", each.label), element("dd", each.text)] for each in remarks]

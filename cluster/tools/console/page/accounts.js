@@ -2,14 +2,15 @@
  * Accounts of outages at any instant. Causes and their words come from `cluster/telemetry/state_history/accounts/rows.py`.
  * @import { Run } from "./run.js"
  *
- * `weight` is the share of the users without answers. An outlook is what an account waited for from its beginning on.
+ * `weight` is the share of the users without answers. The stored key `outlooks` has the recovery estimates:
+ * what an account waited for, each from its beginning on.
  * @typedef {{ cause: string, ending: string, text: string, began: number, ended: number | null, weight: number }} Phase
  * @typedef {{ began: number, now: string[], due: number | null, returns: number | null, end: string, then: string,
- *   waits: { vm: string, cause: string, subject: string }[] }} Outlook
+ *   waits: { vm: string, cause: string, subject: string }[] }} RecoveryEstimate
  *
  * One uninterrupted outage. In older records, a row may stand for a number of `vms`.
  * @typedef {{ kind: "service" | "vm", name: string, began: number, ended: number | null, need: string, vms?: number,
- *   phases: Phase[], outlooks: Outlook[] }} Account
+ *   phases: Phase[], outlooks: RecoveryEstimate[] }} Account
  */
 import { plural } from "./format.js";
 import { short } from "./names.js";
@@ -22,8 +23,8 @@ export const isOpen = ({ began, ended }, time) => began <= time && !isOver(ended
 /** @param {Account} account @param {number} time */
 export const phaseOn = ({ phases }, time) => phases.findLast(({ began }) => began <= time) ?? phases[0];
 
-/** @param {Account} account @param {number} time @returns {Outlook | undefined} */
-export const outlookOn = ({ outlooks }, time) => outlooks.findLast(({ began }) => began <= time + .001) ?? outlooks[0];
+/** @param {Account} account @param {number} time @returns {RecoveryEstimate | undefined} */
+export const estimateOn = ({ outlooks: estimates }, time) => estimates.findLast(({ began }) => began <= time + .001) ?? estimates[0];
 
 /** @param {{ phases: Phase[] }} account @param {number} time */
 export const lostUntil = ({ phases }, time) => phases.reduce((sum, phase) => sum + lasted(phase, time) * phase.weight, 0);
@@ -41,14 +42,14 @@ export function closestToUsers(accounts, time) {
 export function downAt({ about }, time) {
   const open = /** @type {Account[]} */ (about.accounts ?? []).filter((account) => isOpen(account, time)).sort(byUrgency(time));
   return [...Map.groupBy(open, (account) => {
-    const outlook = outlookOn(account, time), wait = outlook?.waits[0];
-    return wait ? `${wait.cause} ${wait.subject === wait.vm ? "" : wait.subject} ${outlook.end}` : phaseOn(account, time).cause;
+    const estimate = estimateOn(account, time), wait = estimate?.waits[0];
+    return wait ? `${wait.cause} ${wait.subject === wait.vm ? "" : wait.subject} ${estimate.end}` : phaseOn(account, time).cause;
   }).values()];
 }
 
 /** The account that speaks for a group, as in `fusion status`. @param {Account[]} group @param {number} time */
 export function lastToReturn(group, time) {
-  const returns = (/** @type {Account} */ account) => outlookOn(account, time)?.returns ?? Infinity;
+  const returns = (/** @type {Account} */ account) => estimateOn(account, time)?.returns ?? Infinity;
   return closestToUsers(group, time).reduce((last, account) => (returns(account) > returns(last) ? account : last));
 }
 

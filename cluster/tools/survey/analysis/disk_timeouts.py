@@ -10,14 +10,14 @@ from __future__ import annotations
 from dataclasses import replace
 
 from cluster.tools.survey.analysis.harm import Harm, TrialResult
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.vm_fates import down_until
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.vm_fates.fates import Until
 
 
 def with_disk_timeouts(
-    result: TrialResult, outlook: Outlook, slowest_repair_s: float
+    result: TrialResult, impact: ImpactModel, slowest_repair_s: float
 ) -> TrialResult:
     """Return ``result`` with the times of repair from which its services need an operator.
 
@@ -25,15 +25,15 @@ def with_disk_timeouts(
     """
     if not result.timed_out_s:
         return result
-    times_out_s = _times_out_s(result, outlook)
+    times_out_s = _times_out_s(result, impact)
     # Guests that do not wait for the repair have timed out in a passing wait, such as a stall.
     after_passing_wait = result.timed_out.difference(result.awaiting_storage)
-    down_otherwise = outlook.broken(result.silent - after_passing_wait)
-    needs_only_reboot = outlook.broken(after_passing_wait) - down_otherwise
+    down_otherwise = impact.broken(result.silent - after_passing_wait)
+    needs_only_reboot = impact.broken(after_passing_wait) - down_otherwise
     # These services need an operator however quick the repair is, and the trial has counted one.
     left_off = result.vms_waiting_for(WaitCause.HA_OFF, WaitCause.VOLUME_LOST)
-    down_anyhow = outlook.broken(left_off | after_passing_wait)
-    timed_out_in_trial = outlook.broken(result.timed_out)
+    down_anyhow = impact.broken(left_off | after_passing_wait)
+    timed_out_in_trial = impact.broken(result.timed_out)
 
     def with_timeout(service: str, harm: Harm) -> Harm:
         if service in needs_only_reboot:
@@ -62,12 +62,12 @@ def _survived_s(result: TrialResult) -> dict[str, float]:
     }
 
 
-def _times_out_s(result: TrialResult, outlook: Outlook) -> dict[str, float]:
+def _times_out_s(result: TrialResult, impact: ImpactModel) -> dict[str, float]:
     """Return the longest repair that each service survives, if timeouts can break it."""
     survived_s = _survived_s(result)
     times_out_s: dict[str, float] = {}
     for repair_s in sorted(set(survived_s.values())):
         timed_out = [vm for vm, longest_s in survived_s.items() if longest_s <= repair_s]
-        for service in outlook.broken(timed_out):
+        for service in impact.broken(timed_out):
             times_out_s.setdefault(service, repair_s)
     return times_out_s

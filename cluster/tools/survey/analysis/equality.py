@@ -9,7 +9,7 @@ from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from cluster.tools.survey.analysis.failures import DISKS, Failure, Part
-from cluster.tools.survey.analysis.outlook import Outlook, Room
+from cluster.tools.survey.analysis.impact import ImpactModel, Room
 from cluster.tools.survey.analysis.side_effects import armed_hosts, standby_hosts
 from cluster.tools.survey.analysis.vm_signs import VmSigns, digest
 from fusion.hosts.chassis import chassis_of
@@ -30,20 +30,20 @@ class Equality:
     """
 
     def __init__(
-        self, outlook: Outlook, placement: Mapping[str, str], *, counts_all_vms: bool = False
+        self, impact: ImpactModel, placement: Mapping[str, str], *, counts_all_vms: bool = False
     ) -> None:
-        self._outlook = outlook
+        self._impact = impact
         self._counts_all_vms = counts_all_vms
-        self._pinned = {spec.only_host for spec in outlook.specs.values()}
+        self._pinned = {spec.only_host for spec in impact.specs.values()}
         self._plain = dict(self._plain_signs())
-        self._describe(Room(outlook, placement), VmSigns(outlook), dead=())
+        self._describe(Room(impact, placement), VmSigns(impact), dead=())
 
     def _describe(self, room: Room, vms: VmSigns, dead: Collection[str]) -> None:
         """Set all that depends on the state of the datacenter."""
         self.room = room
         self._vms = vms
         self._dead = dead
-        self._duties = _duties(self._outlook.datacenter, room.placement)
+        self._duties = _duties(self._impact.datacenter, room.placement)
         self._signs: dict[Part, str] = {}
         self._contents: dict[Part, _Content] = {}
 
@@ -69,14 +69,14 @@ class Equality:
 
     def _plain_signs(self) -> Iterable[tuple[Part, str]]:
         """Yield the signs of hosts and storage without their VMs, which no failure changes."""
-        datacenter, pools = self._outlook.datacenter, self._outlook.pools
+        datacenter, pools = self._impact.datacenter, self._impact.pools
         rules = [rule for cluster in datacenter.clusters for rule in cluster.rules if rule.hosts]
         for host in datacenter.hosts:
             plain = replace(host, name="", rack="")
             bound = [rule.name for rule in rules if _named(host.name, rule.hosts)]
             sign = plain, bound, host.name in self._pinned, pools.duties_of(host.name)
             yield Part("host", host.name), digest(sign)
-        managing = [vm for vm in self._outlook.specs.values() if vm.name in datacenter.manager.vms]
+        managing = [vm for vm in self._impact.specs.values() if vm.name in datacenter.manager.vms]
         for array in datacenter.arrays:
             of_vrm = [vm.name for vm in managing if array.name in vm.arrays]
             plain_array = replace(array, name="", datastores=())
@@ -99,7 +99,7 @@ class Equality:
         if part.role == "uplink" and carrier_of(part) in self._plain:
             card = part.name.rpartition(".")[2]
             return f"{card} {self._sign_of(carrier_of(part))}"
-        if hosts := self._outlook.hosts_in(part):
+        if hosts := self._impact.hosts_in(part):
             bare = sorted((self._plain[Part("host", it)], self._duties[it]) for it in hosts)
             dead = hosts.union(self._dead)
             room = self._homeless(dead), self.room.overfills(dead)
@@ -107,24 +107,24 @@ class Equality:
             content = sorted(self._new_content(part).values())
             return digest((bare, content, room, others, self._needed_on(part)))
         if part in self._plain:
-            users = sum(vm not in self._vms for vm in self._outlook.running_on(part, self.room))
+            users = sum(vm not in self._vms for vm in self._impact.running_on(part, self.room))
             content = sorted(self._new_content(part).values())
             return digest((self._plain[part], content, users, self._needed_on(part)))
         return str(part)
 
     def _needed_on(self, part: Part) -> list[str]:
         """Return the VMs of ``part`` that other guests wait for after a boot."""
-        needed = self._outlook.needs_met_by
-        return sorted(vm for vm in self._outlook.vms_on(part, self.room) if vm in needed)
+        needed = self._impact.needs_met_by
+        return sorted(vm for vm in self._impact.vms_on(part, self.room) if vm in needed)
 
     def _sign_of_others(self, part: Part, dead: Collection[str]) -> tuple[int, list[float]]:
         """Return how many VMs of no service stay down after the death of a host or a rack, and the
         boot times of those that return.
         """
-        others = {vm for vm in self._outlook.vms_on(part, self.room) if vm not in self._vms}
-        returning = others.difference(self.room.homeless(dead), self._outlook.not_restarted)
+        others = {vm for vm in self._impact.vms_on(part, self.room) if vm not in self._vms}
+        returning = others.difference(self.room.homeless(dead), self._impact.not_restarted)
         counted = returning if self._counts_all_vms else ()
-        boots_s = sorted(self._outlook.specs[vm].limited_boot_s for vm in counted)
+        boots_s = sorted(self._impact.specs[vm].limited_boot_s for vm in counted)
         return len(others) - len(returning), boots_s
 
     def _homeless(self, dead: Collection[str]) -> list[str]:
@@ -140,7 +140,7 @@ class Equality:
 
     def _new_content(self, part: Part) -> _Content:
         found: dict[str, list[str]] = {}
-        for vm in [part.name] if part.role == "VM" else self._outlook.vms_on(part, self.room):
+        for vm in [part.name] if part.role == "VM" else self._impact.vms_on(part, self.room):
             for service in self._vms.services_of(vm):
                 found.setdefault(service, []).append(self._vms[vm])
         return {service: sorted(signs) for service, signs in found.items()}
@@ -159,11 +159,11 @@ class Equality:
 
         Hosts without VMs of services differ then: by their rack, and by the room that they have.
         """
-        racks = {host.name: host.rack for host in self._outlook.datacenter.hosts}
-        others = [hosts for each in deaths if (hosts := self._outlook.hosts_of(each))]
+        racks = {host.name: host.rack for host in self._impact.datacenter.hosts}
+        others = [hosts for each in deaths if (hosts := self._impact.hosts_of(each))]
         found: dict[str, list[Failure]] = {}
         for each in equal:
-            ours = self._outlook.hosts_of(each)
+            ours = self._impact.hosts_of(each)
             around = {self._sign_of(Part("rack", racks[host])) for host in ours}
             homeless = sorted(self._homeless(ours | hosts) for hosts in others if not ours & hosts)
             found.setdefault(repr((around, homeless)), []).append(each)

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from cluster.tools.survey.analysis.harm import Harm, TrialResult
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.vm_fates import down_until
 from fusion.chaos.experiment.evidence import Run
 from fusion.health.vm_fates.fates import Until
@@ -47,15 +47,15 @@ def with_long_recovery(result: TrialResult, longer: TrialResult) -> TrialResult:
     return replace(result, harms={name: continued(name, it) for name, it in result.harms.items()})
 
 
-def with_rebuilds(result: TrialResult, outlook: Outlook) -> TrialResult:
+def with_rebuilds(result: TrialResult, impact: ImpactModel) -> TrialResult:
     """Return ``result`` with the times after which rebuilds help services, and their losses."""
     if not (result.helped_s or result.lost):
         return result
     back_s = {vm: result.helped_s.get(vm, math.inf) for vm in result.silent}
-    ends_s = _returns_s(outlook, back_s)
+    ends_s = _returns_s(impact, back_s)
 
     def continued(name: str, harm: Harm) -> Harm:
-        if any(vm in result.lost for vm in outlook.dependencies.vms_of(name)):
+        if any(vm in result.lost for vm in impact.dependencies.vms_of(name)):
             return replace(harm, loses_data=True)
         if harm.stuck and not harm.stay_down and name in ends_s:
             return replace(harm, rebuilt_s=ends_s[name] - result.case.last_s)
@@ -66,25 +66,25 @@ def with_rebuilds(result: TrialResult, outlook: Outlook) -> TrialResult:
     return replace(result, harms=harms, fates=fates)
 
 
-def _returns_s(outlook: Outlook, back_s: Mapping[str, float]) -> dict[str, float]:
+def _returns_s(impact: ImpactModel, back_s: Mapping[str, float]) -> dict[str, float]:
     """Return when services answer again whose VMs are back at these instants, if they ever do."""
-    found, down = dict[str, float](), outlook.broken(back_s)
+    found, down = dict[str, float](), impact.broken(back_s)
     for at_s in sorted(set(back_s.values()) - {math.inf}):
-        still = outlook.broken([vm for vm, own_s in back_s.items() if own_s > at_s])
+        still = impact.broken([vm for vm, own_s in back_s.items() if own_s > at_s])
         found |= dict.fromkeys(down - still, at_s)
         down = still
     return found
 
 
-def with_lost_writes(result: TrialResult, outlook: Outlook) -> TrialResult:
+def with_lost_writes(result: TrialResult, impact: ImpactModel) -> TrialResult:
     """Return ``result`` with the oldest copies that a failure at any other instant could meet."""
     if not result.from_copies:
         return result
-    replicas = Replicas(outlook.datacenter)
-    interval_s = {vm: replicas.interval_s(outlook.specs[vm]) for vm in result.from_copies}
+    replicas = Replicas(impact.datacenter)
+    interval_s = {vm: replicas.interval_s(impact.specs[vm]) for vm in result.from_copies}
 
     def with_loss(name: str, harm: Harm) -> Harm:
-        vms = result.from_copies.intersection(outlook.dependencies.vms_of(name))
+        vms = result.from_copies.intersection(impact.dependencies.vms_of(name))
         return replace(harm, lost_writes_s=max((interval_s[vm] for vm in vms), default=0.0))
 
     harms = {name: with_loss(name, it) for name, it in result.harms.items()}

@@ -8,7 +8,7 @@ from copy import copy
 from dataclasses import replace
 from hashlib import sha256
 
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.hosts.memory.spec import GuestMemory
 from fusion.policy.balancing.settings import Rule, RuleKind
@@ -27,9 +27,9 @@ class VmSigns:
     Names and loads do not count. A service that others need has its name as its form.
     """
 
-    def __init__(self, outlook: Outlook) -> None:
-        datacenter = outlook.datacenter
-        self._outlook = outlook
+    def __init__(self, impact: ImpactModel) -> None:
+        datacenter = impact.datacenter
+        self._impact = impact
         self._services = {service.name: service for service in datacenter.services}
         self._racks = {host.name: host.rack for host in datacenter.hosts}
         #: Groups that each VM is in, by VM and service.
@@ -88,14 +88,14 @@ class VmSigns:
         If the VM is a service by itself and stays on its host, then its size, pin and rules do not
         count. An import has hundreds of such VMs.
         """
-        vm = self._outlook.specs[name]
+        vm = self._impact.specs[name]
         service, *others = (self._services[each] for each in self._roles[name])
         is_whole_service = not others and len(service.groups) == len(service.vms) == 1
         stays = vm.on_guest_fault is not GuestFaultResponse.FAILOVER
         if not (is_whole_service and stays) or self._is_unique(service.name):
             return self[name]
         [group] = service.groups
-        starter = self._outlook.starters[name].name
+        starter = self._impact.starters[name].name
         guest = vm.limited_boot_s, vm.on_guest_fault, vm.guest_system, starter, vm.fault_tolerance
         asked = bool(service.needs), group.takeover_s, group.over, service.objective
         return digest((guest, vm.cluster, _cards(vm), asked))
@@ -120,14 +120,14 @@ class VmSigns:
         return service in self._needed or service in self._apart
 
     def _own_sign(self, name: str, *, is_down: bool) -> str:
-        vm = self._outlook.specs[name]
+        vm = self._impact.specs[name]
         memory = vm.memory
         if memory.has_memory_used:  # like the load, it differs between all VMs of an import
             memory = GuestMemory(memory.profile)
         bare = replace(
             vm, name="", volumes=(), workload=Constant(0.0), vnics=_cards(vm), memory=memory
         )
-        homes = self._outlook.pools.homes_of(vm)
+        homes = self._impact.pools.homes_of(vm)
         return digest((bare, vm.counted_bytes, self._rules.get(name, []), is_down, *homes))
 
     def _form(self, service: ServiceSpec) -> str:
@@ -151,7 +151,7 @@ class VmSigns:
         if self._spread is None:
             return ()
         host = self._spread.get(vm)
-        return host, self._racks.get(host or ""), self._outlook.specs[vm].arrays
+        return host, self._racks.get(host or ""), self._impact.specs[vm].arrays
 
 
 def digest(sign: object) -> str:

@@ -11,7 +11,7 @@ from numpy.typing import NDArray
 
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import OPERATOR_S, Harm
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.costs.absences import Absences
 from cluster.tools.survey.costs.rates import YEAR_S, Rate, rates_of, repairs_s
 
@@ -56,14 +56,14 @@ class PairBounds:
     trial can show: all users wait until a part is back, and lose ``extra_s`` besides.
     """
 
-    def __init__(self, outlook: Outlook, absences: Absences, lasts_s: float) -> None:
-        self._outlook, self._absences = outlook, absences
+    def __init__(self, impact: ImpactModel, absences: Absences, lasts_s: float) -> None:
+        self._impact, self._absences = impact, absences
         # A trial has three periods: until the second failure, until the repair, and after it.
         self.extra_s = 3 * lasts_s + OPERATOR_S
         #: Number of hosts that can die together with a given one.
-        self._neighbours = max(len(outlook.usable_hosts) - 1, 0)
-        self._all = frozenset(each.name for each in outlook.datacenter.services)
-        self._clusters = {host.name: host.cluster for host in outlook.datacenter.hosts}
+        self._neighbours = max(len(impact.usable_hosts) - 1, 0)
+        self._all = frozenset(each.name for each in impact.datacenter.services)
+        self._clusters = {host.name: host.cluster for host in impact.datacenter.hosts}
         self._by_cluster = self._services_by_cluster()
         #: Services that a death can harm, by the clusters of its hosts.
         self._by_clusters = {frozenset[str](): self._all}
@@ -76,20 +76,20 @@ class PairBounds:
         These are all of that cluster, through restarts, migrations and the quorum. Pools, swapping,
         management and the senders of traffic also reach beyond it.
         """
-        datacenter, specs = self._outlook.datacenter, self._outlook.specs
+        datacenter, specs = self._impact.datacenter, self._impact.specs
         found = {each.name: set[str]() for each in datacenter.clusters}
         shared = {each.name for each in datacenter.clusters if each.restart_ratio}
-        shared |= {it.cluster for it in datacenter.hosts if it.name in self._outlook.pools.hosts}
+        shared |= {it.cluster for it in datacenter.hosts if it.name in self._impact.pools.hosts}
         shared |= {specs[vm].cluster for vm in datacenter.manager.vms if vm in specs}
         for name in self._all:
-            for group in self._outlook.dependencies.groups_of(name):
+            for group in self._impact.dependencies.groups_of(name):
                 own = found if group.over else (specs[vm].cluster for vm in group.vms)
                 for cluster in shared.union(own):
                     found[cluster].add(name)
         return found
 
     def _services_at_risk(self, death: Failure) -> frozenset[str]:
-        clusters = frozenset(self._clusters[host] for host in self._outlook.hosts_of(death))
+        clusters = frozenset(self._clusters[host] for host in self._impact.hosts_of(death))
         if clusters not in self._by_clusters:
             of_each = (self._by_cluster[cluster] for cluster in clusters)
             self._by_clusters[clusters] = frozenset[str]().union(*of_each)
@@ -98,7 +98,7 @@ class PairBounds:
     def risk_of(self, death: Failure) -> Risk:
         if death not in self._risks:
             services = self._services_at_risk(death)
-            rates = tuple(rates_of(self._outlook.datacenter, death))
+            rates = tuple(rates_of(self._impact.datacenter, death))
             absent_s = self._absences.after_repair_s(death)
             self._risks[death] = Risk(death.part.role, rates, services, absent_s)
         return self._risks[death]

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.survey.analysis.harm import Case, TrialResult
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from fusion.base.names import some_of
 from fusion.storage.pool_outages import PoolOutage, outages_of
 from fusion.storage.pool_spec import Condition, Departure, PoolKind
@@ -21,9 +21,9 @@ _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight"
 class PoolReasons:
     """Finds what a pool lacks, by its model, if a trial has shown that it blocks VMs."""
 
-    def __init__(self, outlook: Outlook, placement: Mapping[str, str]) -> None:
-        self._outlook, self._placement = outlook, placement
-        self._specs = outlook.datacenter.pools
+    def __init__(self, impact: ImpactModel, placement: Mapping[str, str]) -> None:
+        self._impact, self._placement = impact, placement
+        self._specs = impact.datacenter.pools
         self._known: dict[Case, tuple[dict[str, Pool], dict[str, PoolOutage]]] = {}
 
     def loss(self, result: TrialResult, among: Iterable[str]) -> Reason:
@@ -68,14 +68,14 @@ class PoolReasons:
 
     def _after(self, case: Case) -> tuple[dict[str, Pool], dict[str, PoolOutage]]:
         if case not in self._known:
-            struck = self._outlook.pools.after(case.failures).items()
+            struck = self._impact.pools.after(case.failures).items()
             pools = {name: it for name, it in struck if it.spec.kind is not PoolKind.LOCAL}
             self._known[case] = pools, outages_of(pools)
         return self._known[case]
 
     def _with_process(self, case: Case, vm: str, reason: Reason) -> Reason:
         """Return ``reason``, with another remedy if the block comes from a shared process."""
-        pools, alone, together = self._outlook.pools, set[str](), set[str]()
+        pools, alone, together = self._impact.pools, set[str](), set[str]()
         for _, each in case.failures:
             taken = pools.taken_by(each)
             together |= taken
@@ -110,7 +110,7 @@ class PoolReasons:
 
     def _takes_several(self, case: Case, hosts: Iterable[str]) -> bool:
         """Return whether a rack fails with several of ``hosts``."""
-        return any(len(self._outlook.hosts_of(it) & {*hosts}) > 1 for _, it in case.failures)
+        return any(len(self._impact.hosts_of(it) & {*hosts}) > 1 for _, it in case.failures)
 
 
 def _more(pool: Pool, wanted: int) -> str:

@@ -9,7 +9,7 @@ from cluster.tools.remedies.sorts import Reason, Sort, reason_of
 from cluster.tools.remedies.spreading import Spread, has_spare_vm
 from cluster.tools.survey.analysis.failures import NETWORK, Failure, Part
 from cluster.tools.survey.analysis.harm import TrialResult, ended_s
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.side_effects import lost_voters
 from cluster.tools.survey.findings.pool_reasons import PoolReasons
 from fusion.availability.services.spec import ServiceGroup
@@ -53,14 +53,14 @@ class Reasons:
     """Finds the reasons for which services are down in the results of a survey."""
 
     def __init__(
-        self, datacenter: Datacenter, outlook: Outlook, placement: Mapping[str, str]
+        self, datacenter: Datacenter, impact: ImpactModel, placement: Mapping[str, str]
     ) -> None:
         self._datacenter = datacenter
         self._manager = datacenter.manager
-        self._outlook = outlook
+        self._impact = impact
         self._placement = placement
-        self._pools = PoolReasons(outlook, placement)
-        self._specs = outlook.specs
+        self._pools = PoolReasons(impact, placement)
+        self._specs = impact.specs
         self._clusters = {cluster.name: cluster for cluster in datacenter.clusters}
         self._served = {vm for service in datacenter.services for vm in service.vms}
 
@@ -70,9 +70,9 @@ class Reasons:
         if result.problem:
             return Reason(Sort.OTHER, result.problem, result.problem)
         if harm.loses_data:
-            return self._pools.loss(result, self._outlook.dependencies.vms_of(service))
+            return self._pools.loss(result, self._impact.dependencies.vms_of(service))
         if harm.lost_writes_s and not harm.stuck:
-            vms = result.from_copies.intersection(self._outlook.dependencies.vms_of(service))
+            vms = result.from_copies.intersection(self._impact.dependencies.vms_of(service))
             text = f"{some_of(sorted(vms))} restarts from a copy (storage.local.replication)"
             return Reason(Sort.OLD_COPY, min(vms), text)
         account = result.accounts.get(service)
@@ -88,7 +88,7 @@ class Reasons:
         waits_for_repair = bool(harm.stuck) and phases[-1].cause is not WaitCause.GUEST_BOOT
         awaited = self._with_first_need(result, service, phases[-1])
         phase = awaited if waits_for_repair else _avoidable_phase(account)
-        groups = self._outlook.dependencies.groups_of(service)
+        groups = self._impact.dependencies.groups_of(service)
         group = next((each for each in groups if str(each) == phase.need), None)
         if overfilled := self._overfilled_under(result, phase):
             text = f"restarts overfill memory on {some_of(overfilled)}, so guests swap"
@@ -136,7 +136,7 @@ class Reasons:
         self, service: str, via: tuple[str, ...] = ()
     ) -> Iterator[tuple[tuple[str, ...], ServiceGroup]]:
         """Yield the groups of VMs that ``service`` needs, each after the services on the way."""
-        for need in self._outlook.dependencies.by_name[service].needs:
+        for need in self._impact.dependencies.by_name[service].needs:
             if need.service:
                 yield from self._needs_of(need.service, (*via, need.service))
             else:
@@ -167,7 +167,7 @@ class Reasons:
         return list(without_quorum(self._datacenter, lost))
 
     def _has_ha(self, vm: str) -> bool:
-        return self._outlook.starters[vm] is Starter.HA
+        return self._impact.starters[vm] is Starter.HA
 
     def _has_no_management(self, result: TrialResult) -> bool:
         """Return whether the VRM is in VMs, none of which runs before the repair."""
@@ -176,7 +176,7 @@ class Reasons:
         own = [vm for vm in self._manager.vms if vm in self._placement]
         return bool(own) and all(
             (vm in last and ended_s(last[vm]) >= result.case.repair_s)
-            or any(self._outlook.carries(each, vm, self._placement) for each in arrays)
+            or any(self._impact.carries(each, vm, self._placement) for each in arrays)
             for vm in own
         )
 
@@ -292,7 +292,7 @@ class Reasons:
         booted = self._dead(result) | result.quorum.reset
         specs = [self._specs[vm] for vm in group.vms if self._placement.get(vm) in booted]
         specs = [each for each in specs if not self._has_ha(each.name)]
-        if specs and all(self._outlook.starters[each.name] is Starter.HOST for each in specs):
+        if specs and all(self._impact.starters[each.name] is Starter.HOST for each in specs):
             names = format_names([each.name for each in specs], _NAMED)
             return replace(reason, text=f"{reason.text}; autostart then finds no room for {names}")
         return replace(reason, autostart=bool(specs))
@@ -398,7 +398,7 @@ class Reasons:
         return [replace(each, host="") for each in switches if each.host == host]
 
     def _dead(self, result: TrialResult) -> set[str]:
-        return {host for _, each in result.case.failures for host in self._outlook.hosts_of(each)}
+        return {host for _, each in result.case.failures for host in self._impact.hosts_of(each)}
 
     def _stops_cluster(self, failure: Failure, cluster: str) -> bool:
         """Return whether ``failure`` is that of a rack with all hosts of ``cluster``."""
@@ -410,7 +410,7 @@ class Reasons:
     ) -> Part | None:
         """Return the failed part that carries so many VMs that the others are too few."""
         for _, failure in result.case.failures:
-            if of_storage and self._outlook.hosts_of(failure):
+            if of_storage and self._impact.hosts_of(failure):
                 continue
             carried = self._carried(result, failure, group)
             if len(carried) > 1 and len(group.vms) - len(carried) < max(group.least, 1):
@@ -421,7 +421,7 @@ class Reasons:
         """Return the VMs of ``group`` on the part that fails; those behind a switch are silent."""
         if failure.kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH):
             return [vm for vm in group.vms if vm in result.silent]
-        return [vm for vm in group.vms if self._outlook.carries(failure, vm, self._placement)]
+        return [vm for vm in group.vms if self._impact.carries(failure, vm, self._placement)]
 
     def _gathered(self, result: TrialResult, group: ServiceGroup, part: Part) -> str:
         """Return a clause with the VMs of ``group`` that stand on ``part``."""

@@ -107,7 +107,7 @@ def cause_text(case: Case) -> str:
 
 
 def _reasons(survey: Survey) -> Reasons:
-    return Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
+    return Reasons(survey.run.datacenter, survey.impact, survey.run.placement)
 
 
 def _matters(survey: Survey, each: _Explained) -> bool:
@@ -116,7 +116,7 @@ def _matters(survey: Survey, each: _Explained) -> bool:
         return True
     if each.reason.sort in _AVOIDABLE:
         return True
-    service = survey.outlook.dependencies.by_name[each.finding.service]
+    service = survey.impact.dependencies.by_name[each.finding.service]
     return harm.lost_s > MOST_AT_ONCE * (1.0 - service.objective) * YEAR_S
 
 
@@ -156,7 +156,7 @@ def _smallest(survey: Survey, group: list[_Explained]) -> Case:
 
     def size(each: _Explained) -> tuple[float, ...]:
         result = each.finding.result
-        hosts = [len(survey.outlook.hosts_of(failure)) for _, failure in result.case.failures]
+        hosts = [len(survey.impact.hosts_of(failure)) for _, failure in result.case.failures]
         stuck = bool(each.finding.harm.stuck)
         return max(sum(hosts), len(hosts)), -stuck, -services[result.case], each.finding.rank
 
@@ -193,7 +193,7 @@ def _smaller(survey: Survey, finding: Finding, interrupted: Callable[[], bool]) 
     for number, (at_s, failure) in enumerate(failures if len(failures) > 1 else ()):
         if failure.part.role != "rack":
             continue
-        hosts = {Part("host", host) for host in survey.outlook.hosts_of(failure)}
+        hosts = {Part("host", host) for host in survey.impact.hosts_of(failure)}
         ones = [each for each in survey.failures if each.deadly and each.part in hosts]
         cases = [
             Case((*failures[:number], (at_s, one), *failures[number + 1 :]), case.restart_s)

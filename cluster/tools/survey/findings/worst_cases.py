@@ -166,7 +166,7 @@ def _services_down_s(survey: Survey, kind: FailureKind) -> dict[str, float]:
 
 
 def _side_effects(survey: Survey, results: Sequence[TrialResult]) -> Iterator[SideEffect]:
-    reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
+    reasons = Reasons(survey.run.datacenter, survey.impact, survey.run.placement)
     if any(map(reasons.without_quorum, results)):
         yield SideEffect.NO_QUORUM
     if any(map(reasons.stops_management, results)):

@@ -15,10 +15,10 @@ from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.analysis.disk_timeouts import with_disk_timeouts
 from cluster.tools.survey.analysis.failures import Failure, Part
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, TrialMethod, TrialResult
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.late_effects import with_lost_writes, with_rebuilds
 from cluster.tools.survey.analysis.merging import CellResult, merged
 from cluster.tools.survey.analysis.missed_needs import with_missed_needs
-from cluster.tools.survey.analysis.outlook import Outlook
 from cluster.tools.survey.analysis.restart_time import longest_restart_s
 from cluster.tools.survey.costs.rates import rates_of, repairs_s
 from cluster.tools.survey.simulation.estate import CellCase, CellRequest, Estate, launched_cells
@@ -64,7 +64,7 @@ class Trials:
         self._estate = estate
         #: Results of the cells. Racks and arrays reach many cells, and pairs need them again.
         self._of_cells: dict[CellRequest, TrialResult] = {}
-        self._outlook = Outlook(datacenter)
+        self._impact = ImpactModel(datacenter)
         self._pinned = pinned_vms(datacenter)
         self._jobs, self._nodes = jobs, nodes
         #: Host of each VM before any failure.
@@ -135,7 +135,7 @@ class Trials:
 
     def _hits_manager(self, failure: Failure) -> bool:
         return any(
-            failure.part == Part("VM", vm) or self._outlook.carries(failure, vm, self.placement)
+            failure.part == Part("VM", vm) or self._impact.carries(failure, vm, self.placement)
             for vm in self.datacenter.manager.vms
         )
 
@@ -239,9 +239,9 @@ class Trials:
         return merged(case, method, cells, (service.name for service in self.services))
 
     def _with_late_effects(self, result: TrialResult, case: Case) -> TrialResult:
-        result = with_disk_timeouts(result, self._outlook, self._slowest_repair_s(case))
-        result = with_rebuilds(with_missed_needs(result, self._outlook), self._outlook)
-        return with_lost_writes(result, self._outlook)
+        result = with_disk_timeouts(result, self._impact, self._slowest_repair_s(case))
+        result = with_rebuilds(with_missed_needs(result, self._impact), self._impact)
+        return with_lost_writes(result, self._impact)
 
 
 def in_order(

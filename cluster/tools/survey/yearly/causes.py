@@ -18,7 +18,7 @@ from numpy.typing import NDArray
 
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import FIRST_S, OPERATOR_S, Harm
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.side_effects import struck_hosts
 from cluster.tools.survey.costs.pair_costs import pair_terms
 from cluster.tools.survey.costs.rates import REPAIRS, Rate, rates_of, repairs_s
@@ -63,21 +63,21 @@ def causes_of(
 ) -> list[DowntimeCause]:
     """Return what costs services time. ``shifts`` are the effects of VMs that have moved."""
     found: list[DowntimeCause] = []
-    outlook = Outlook(datacenter)
+    impact = ImpactModel(datacenter)
     for each in measured:
         if len(each.failures) == 1:
-            found += _single(outlook, each, shifts)
+            found += _single(impact, each, shifts)
         else:
-            found += _pair(datacenter, each, outlook.usable_hosts)
+            found += _pair(datacenter, each, impact.usable_hosts)
     return [cause for cause in found if cause.seconds]
 
 
-def _single(outlook: Outlook, measured: MeasuredCost, shifts: Shifts) -> Iterator[DowntimeCause]:
+def _single(impact: ImpactModel, measured: MeasuredCost, shifts: Shifts) -> Iterator[DowntimeCause]:
     [failure] = measured.failures
     harms = measured.harms_with(shifts.get(failure, ()))
-    for rate in rates_of(outlook.datacenter, failure):
+    for rate in rates_of(impact.datacenter, failure):
         often = rate.a_year * measured.equal
-        costs = costs_of(outlook, measured, shifts, rate, repairs_s(rate))
+        costs = costs_of(impact, measured, shifts, rate, repairs_s(rate))
         for service, each_s in costs.items():
             yield DowntimeCause(
                 service, str(failure), often, each_s, (rate,), harms[service].reason
@@ -85,11 +85,15 @@ def _single(outlook: Outlook, measured: MeasuredCost, shifts: Shifts) -> Iterato
 
 
 def costs_of(
-    outlook: Outlook, measured: MeasuredCost, shifts: Shifts, rate: Rate, repair_s: Floats | float
+    impact: ImpactModel,
+    measured: MeasuredCost,
+    shifts: Shifts,
+    rate: Rate,
+    repair_s: Floats | float,
 ) -> dict[str, Floats]:
     """Return possible costs of a single failure at ``rate``, for each service that it can harm."""
     [failure] = measured.failures
-    datacenter = outlook.datacenter
+    datacenter = impact.datacenter
     heals_within_s, found = _heals_within_s(datacenter, failure), {}
     own_shifts = shifts.get(failure, {})
     for service, harm in measured.harms_with(own_shifts).items():
@@ -98,11 +102,11 @@ def costs_of(
             continue
         if spec_of(rate.kind).causes(FailureMode.CRASH, PartyRole.VM) and not harm.stuck:
             # It is detected at once, unlike a guest that hangs.
-            boots_s = np.full(REPAIRS, outlook.specs[failure.part.name].limited_boot_s)
+            boots_s = np.full(REPAIRS, impact.specs[failure.part.name].limited_boot_s)
             found[service] = _costs(harm, boots_s, math.inf, shift)
         elif failure.kind.spec.causes(FailureMode.HANG, PartyRole.VM):
             # Its repair is the arrival of the operator, for which no trial waits.
-            after_s = min(harm.after_s, _REBOOT_S + outlook.specs[failure.part.name].limited_boot_s)
+            after_s = min(harm.after_s, _REBOOT_S + impact.specs[failure.part.name].limited_boot_s)
             helped = replace(harm, after_s=after_s, stay_down=False)
             found[service] = _costs(helped, np.full(REPAIRS, repair_s), heals_within_s, shift)
         elif harm.needs_only_reboot:  # the operator need not wait for the repair

@@ -11,7 +11,7 @@ from cluster.rpc.v1 import vrm_pb2
 from cluster.simulated.runs.changes import AddedFault, RunChange, SentRequest, in_order
 from cluster.tools.survey.analysis.failures import Failure, failures_of
 from cluster.tools.survey.analysis.harm import OPERATOR_S
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.costs.rates import YEAR_S, Rate, rates_of
 from cluster.tools.survey.yearly.causes import mean_repair_s
 from fusion.availability.services.spec import vms_of
@@ -54,7 +54,7 @@ def failures_a_year(datacenter: Datacenter) -> float:
 def draw_failures(datacenter: Datacenter, year: int, lasts_s: float) -> list[DrawnFailure]:
     """Return the failures of the first ``lasts_s`` of a year; all are repaired at its end."""
     failures = list(failures_of(datacenter, datacenter.services))
-    usable = Outlook(datacenter).usable_hosts
+    usable = ImpactModel(datacenter).usable_hosts
     deaths = [each for each in failures if each.deadly and each.part.role == "host"]
     deaths = [each for each in deaths if each.part.name in usable]
     rng, found = generator(datacenter.seed, "survey", "year", str(year)), list[DrawnFailure]()

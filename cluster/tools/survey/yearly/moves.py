@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, TrialResult, ended_s
 from cluster.tools.survey.analysis.hosts import Hosts
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.costs.rates import YEAR_S, rates_of
 from cluster.tools.survey.survey import Survey
 from fusion.availability.services.outages import outages
@@ -56,8 +56,8 @@ NO_SHIFT, NO_SHIFTS = Shift(np.zeros(1), np.zeros(1)), dict[Failure, Mapping[str
 
 def shifts_of(survey: Survey, lasts_s: float = YEAR_S) -> Shifts:
     """Return how the effect of failures changes within ``lasts_s`` from the first placement on."""
-    datacenter, outlook = survey.run.datacenter, survey.outlook
-    effects = _Effects(datacenter, outlook, survey.run.known, survey.run.lasts_s)
+    datacenter, impact = survey.run.datacenter, survey.impact
+    effects = _Effects(datacenter, impact, survey.run.known, survey.run.lasts_s)
     groups = [group for group in survey.classes if effects.known(group[0])]
     deaths = [failure for group in groups for failure in group]
     often = np.array([sum(rate.a_year for rate in rates_of(datacenter, one)) for one in deaths])
@@ -68,10 +68,10 @@ def shifts_of(survey: Survey, lasts_s: float = YEAR_S) -> Shifts:
     first = {failure: effects.of(failure, hosts) for alike in tried for failure in alike}
     later: dict[Failure, list[Losses]] = {failure: [] for failure in first}
     vms = Counter(survey.run.placement.values())
-    restarts = sum(vms[host] for one in deaths for host in outlook.hosts_of(one))
+    restarts = sum(vms[host] for one in deaths for host in impact.hosts_of(one))
     count = min(max(min(_OUTAGES // len(deaths), _RESTARTS // max(restarts, 1)), 10), _PLACEMENTS)
     for _ in _placements(
-        hosts, [sorted(outlook.hosts_of(one)) for one in deaths], often, lasts_s, count
+        hosts, [sorted(impact.hosts_of(one)) for one in deaths], often, lasts_s, count
     ):
         for failure in first:
             later[failure].append(effects.of(failure, hosts))
@@ -123,11 +123,11 @@ class _Effects:
     def __init__(
         self,
         datacenter: Datacenter,
-        outlook: Outlook,
+        impact: ImpactModel,
         known: Mapping[Case, TrialResult],
         lasts_s: float,
     ) -> None:
-        self._outlook, self._lasts_s = outlook, lasts_s
+        self._impact, self._lasts_s = impact, lasts_s
         #: Losses of services so far. Most situations recur at each placement.
         self._known_losses: dict[_Situation, tuple[float, float]] = {}
         #: VMs with a standby, which answer again at once.
@@ -157,11 +157,11 @@ class _Effects:
     def known(self, failure: Failure) -> bool:
         """Return whether VMs move to other hosts because of failures like ``failure``."""
         moves = failure.deadly or _kind(failure) in self._restarts_s
-        return moves and bool(self._outlook.hosts_of(failure))
+        return moves and bool(self._impact.hosts_of(failure))
 
     def of(self, failure: Failure, hosts: Hosts) -> Losses:
         """Return the effect of ``failure`` at the present placement."""
-        hit, homeless = hosts.hit(self._outlook.hosts_of(failure))
+        hit, homeless = hosts.hit(self._impact.hosts_of(failure))
         hit = [vm for vm in hit if vm not in self._protected]
         waiting = set(homeless)
         took_s = self._restarts_s.get(_kind(failure), {})
@@ -170,14 +170,14 @@ class _Effects:
         back_s = {
             vm: repair_s if vm in waiting else FIRST_S + took_s.get(vm, usual_s) for vm in hit
         }
-        pools = self._outlook.pools
+        pools = self._impact.pools
         for vm, each in pools.without(pools.taken_by(failure)).items():  # wherever it runs
             back_s[vm] = max(back_s.get(vm, 0.0), min(FIRST_S + each.until_s, repair_s))
         return self._losses(back_s)
 
     def _losses(self, back_s: Mapping[str, float]) -> Losses:
         """Return what services lose if VMs are silent from the failure until ``back_s``."""
-        dependencies = self._outlook.dependencies
+        dependencies = self._impact.dependencies
         situations = {
             name: (name, tuple(map(back_s.get, dependencies.vms_of(name))))
             for name in self._affected(back_s)
@@ -202,7 +202,7 @@ class _Effects:
         while new:
             found |= new
             new = {name for each in new for name in self._needing.get(each, ())} - found
-        with_needed = self._outlook.dependencies.with_needed
+        with_needed = self._impact.dependencies.with_needed
         return {service.name for name in found for service in with_needed(name)}
 
 

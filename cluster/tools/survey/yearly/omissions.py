@@ -43,20 +43,20 @@ def staying_down(survey: Survey) -> dict[str, str]:
         text = ", then ".join(map(str, measured.failures))
         for name in (name for name, harm in measured.harms.items() if harm.needs_operator):
             found.setdefault(name, f"after '{text}', it stays down until an operator intervenes")
-    off = {vm for vm, starter in survey.outlook.starters.items() if starter is Starter.OPERATOR}
+    off = {vm for vm, starter in survey.impact.starters.items() if starter is Starter.OPERATOR}
     without_room = _without_room_for_autostart(survey)
 
     def names(service: str, among: Set[str]) -> str:
-        needed = survey.outlook.dependencies.vms_of(service)
+        needed = survey.impact.dependencies.vms_of(service)
         return format_names([vm for vm in needed if vm in among], _NAMED)
 
-    for name in survey.outlook.broken(off | without_room) if without_room else ():
+    for name in survey.impact.broken(off | without_room) if without_room else ():
         found.setdefault(
             name,
             f"failovers can use up the capacity for {names(name, without_room)} while the host "
             "boots, so autostart fails",
         )
-    for name in survey.outlook.broken(off):
+    for name in survey.impact.broken(off):
         found[name] = f"nothing restarts {names(name, off)} after a host failure because HA is off"
     for each in reversed(survey.findings):
         if each.harm.loses_data:
@@ -74,12 +74,12 @@ def _without_room_for_autostart(survey: Survey) -> set[str]:
     Each host is checked for the loss of its rack, and for its death together with the fullest other
     host or rack.
     """
-    outlook, found = survey.outlook, set[str]()
-    room, specs, hosts = survey.equality.room, outlook.specs, outlook.datacenter.hosts
-    starters = outlook.starters
+    impact, found = survey.impact, set[str]()
+    room, specs, hosts = survey.equality.room, impact.specs, impact.datacenter.hosts
+    starters = impact.starters
     unprotected = {vm for vm, starter in starters.items() if starter is not Starter.HA}
-    deaths = [each for each in survey.failures if each.deadly and outlook.hosts_of(each)]
-    restarted = {each: set(room.vms_on(outlook.hosts_of(each))) - unprotected for each in deaths}
+    deaths = [each for each in survey.failures if each.deadly and impact.hosts_of(each)]
+    restarted = {each: set(room.vms_on(impact.hosts_of(each))) - unprotected for each in deaths}
     deaths.sort(key=lambda each: -sum(specs[vm].counted_bytes for vm in restarted[each]))
     for row, host in enumerate(hosts):
         own = [vm for vm in room.vms_on([host.name]) if starters[vm] is Starter.HOST]
@@ -91,12 +91,12 @@ def _without_room_for_autostart(survey: Survey) -> set[str]:
         # sorted, so the first of each kind has most memory to restart.
         worst: dict[tuple[str, bool], frozenset[str]] = {}
         for each in deaths:
-            if (dead := outlook.hosts_of(each)) & peers:
+            if (dead := impact.hosts_of(each)) & peers:
                 worst.setdefault((each.part.role, host.name in dead), dead)
         free_bytes = host.vm_memory_bytes - sum(specs[vm].counted_bytes for vm in own)
         for dead in worst.values():
             waiting = room.homeless(dead | {host.name}) - unprotected
-            coming = (specs[vm].counted_bytes for vm in waiting if outlook.allowed[vm][row])
+            coming = (specs[vm].counted_bytes for vm in waiting if impact.allowed[vm][row])
             if sum(each for each in coming if each <= host.restart_memory_bytes) > free_bytes:
                 found.update(own)
     return found

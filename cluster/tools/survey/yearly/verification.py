@@ -150,7 +150,7 @@ def _forecast_s(survey: Survey, shifts: Shifts, drawn: Iterable[DrawnFailure]) -
     measured = {failure: each for each in survey.measured for failure in each.alike}
     found: dict[str, float] = {}
     for each in drawn:
-        costs = costs_of(survey.outlook, measured[each.failure], shifts, each.rate, each.repair_s)
+        costs = costs_of(survey.impact, measured[each.failure], shifts, each.rate, each.repair_s)
         for service, lost_s in costs.items():
             found[service] = found.get(service, 0.0) + float(lost_s.mean())
     return found

@@ -10,7 +10,7 @@ import yaml
 from cluster.files import datacenter as datacenter_file
 from cluster.tools.survey.analysis.equality import Equality
 from cluster.tools.survey.analysis.failures import Failure, failures_of
-from cluster.tools.survey.analysis.outlook import Outlook, Room
+from cluster.tools.survey.analysis.impact import ImpactModel, Room
 from fusion.spec import Datacenter
 
 #: Three services of one form, each with two VMs on hosts of its own, and a host without any.
@@ -35,7 +35,7 @@ def load(folder: Path, described: dict[str, object]) -> Datacenter:
 def deaths(datacenter: Datacenter, placement: dict[str, str]) -> list[set[str]]:
     """Return the hosts whose deaths count as equal."""
     failures = list(failures_of(datacenter, datacenter.services))
-    classes = Equality(Outlook(datacenter), placement).classes(failures)
+    classes = Equality(ImpactModel(datacenter), placement).classes(failures)
     return [
         {each.part.name for each in group}
         for group in classes
@@ -100,7 +100,7 @@ def test_hosts_differ_if_others_leave_no_room_after_one_of_them(tmp_path: Path) 
 
 def test_costs_go_to_the_service_that_an_equal_failure_breaks(tmp_path: Path) -> None:
     datacenter = load(tmp_path, tree())
-    equality = Equality(Outlook(datacenter), PLACEMENT)
+    equality = Equality(ImpactModel(datacenter), PLACEMENT)
     h1, h3 = (
         next(each for each in failures_of(datacenter, ()) if each.part.name == name)
         for name in ("h1", "h3")
@@ -117,11 +117,11 @@ def test_failures_are_apart_if_restarts_cannot_meet(
     described = tree()
     described["hosts"][0]["count"] = hosts
     datacenter = load(tmp_path, described)
-    outlook = Outlook(datacenter)
+    impact = ImpactModel(datacenter)
     h1, h2, h3 = list(failures_of(datacenter, ()))[:3]
-    room = Room(outlook, PLACEMENT)
-    assert outlook.apart(h1, h3, room) == apart
-    assert not outlook.apart(h1, h2, room)  # both have VMs of one service
+    room = Room(impact, PLACEMENT)
+    assert impact.apart(h1, h3, room) == apart
+    assert not impact.apart(h1, h2, room)  # both have VMs of one service
 
 
 def test_services_differ_by_the_other_vms_that_they_have(tmp_path: Path) -> None:
@@ -136,7 +136,7 @@ def test_services_that_are_displaced_swap_with_equal_ones(tmp_path: Path) -> Non
     vms = [{"name": name, "vcpus": 1, "mhz": 2000, "memory": sizes[name]} for name in sizes]
     services = [{"name": name, "needs": [{"any": name}]} for name in sizes]
     datacenter = load(tmp_path, tree() | {"vms": vms, "services": services})
-    equality = Equality(Outlook(datacenter), {"a": "h1", "b": "h1", "c": "h2", "d": "h2"})
+    equality = Equality(ImpactModel(datacenter), {"a": "h1", "b": "h1", "c": "h2", "d": "h2"})
     failures = list(failures_of(datacenter, datacenter.services))
     assert equality.exchanged(*failures[:2]) == {"a": "d", "d": "a", "b": "c", "c": "b"}
     # A guest that hangs costs the same, whatever its size.

@@ -10,7 +10,7 @@ import pytest
 from cluster.files import datacenter as datacenter_file
 from cluster.tools.survey.analysis.failures import failures_of
 from cluster.tools.survey.analysis.harm import Case, Harm, TrialResult
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.findings.harmless_failures import is_harmless
 from cluster.tools.survey.findings.reasons import Reasons
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
@@ -35,5 +35,5 @@ from fusion.health.vm_fates.fates import FateKind, VmFate
 def test_anything_beyond_a_failover_is_harmful(changes: dict[str, Any], expected: bool) -> None:
     datacenter = datacenter_file.load("demo")
     result = TrialResult(Case.of(next(failures_of(datacenter, ())), 40.0))
-    reasons = Reasons(datacenter, Outlook(datacenter), {})
+    reasons = Reasons(datacenter, ImpactModel(datacenter), {})
     assert is_harmless(replace(result, **changes), reasons) == expected

@@ -14,7 +14,7 @@ from cluster.files.datacenter import load
 from cluster.tools.survey.analysis.equality import Equality
 from cluster.tools.survey.analysis.failures import failures_of
 from cluster.tools.survey.analysis.hosts import Hosts
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.costs.rates import YEAR_S
 from cluster.tools.survey.survey import MeasuredCost
 from cluster.tools.survey.yearly import moves
@@ -53,9 +53,11 @@ def survey(datacenter: Datacenter) -> Any:
     """Return a survey of which no trial has ended."""
     failures = list(failures_of(datacenter, datacenter.services))
     run = SimpleNamespace(datacenter=datacenter, known={}, placement=PLACEMENT, lasts_s=60.0)
-    classes = Equality(Outlook(datacenter), PLACEMENT).classes(failures)
+    classes = Equality(ImpactModel(datacenter), PLACEMENT).classes(failures)
     measured = [MeasuredCost((group[0],), len(group), {}, tuple(group)) for group in classes]
-    return SimpleNamespace(run=run, classes=classes, measured=measured, outlook=Outlook(datacenter))
+    return SimpleNamespace(
+        run=run, classes=classes, measured=measured, impact=ImpactModel(datacenter)
+    )
 
 
 def shift(datacenter: Datacenter, text: str, lasts_s: float) -> Shift:
@@ -93,14 +95,14 @@ failure_rates:"""
     path = tmp_path / "d.yaml"
     path.write_text(FILE.replace("\nfailure_rates:", dependent), encoding="utf-8")
     datacenter = load(str(path))
-    outlook = Outlook(datacenter)
+    impact = ImpactModel(datacenter)
     hosts = Hosts(datacenter, PLACEMENT)
-    remembering = moves._Effects(datacenter, outlook, {}, 60.0)
+    remembering = moves._Effects(datacenter, impact, {}, 60.0)
     deaths = [each for each in failures_of(datacenter, ()) if remembering.known(each)]
     for earlier in deaths:
-        hosts.fail(sorted(outlook.hosts_of(earlier)))
+        hosts.fail(sorted(impact.hosts_of(earlier)))
         for failure in deaths:
-            fresh = moves._Effects(datacenter, outlook, {}, 60.0)
+            fresh = moves._Effects(datacenter, impact, {}, 60.0)
             assert remembering.of(failure, hosts) == fresh.of(failure, hosts)
 
 

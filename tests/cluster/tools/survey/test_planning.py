@@ -18,7 +18,7 @@ from cluster.cli.terminal.time_limit import TimeLimit
 from cluster.files.datacenter import load
 from cluster.tools.survey.analysis import vm_signs
 from cluster.tools.survey.analysis.harm import Case, Harm, TrialResult
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.services import services_of
 from cluster.tools.survey.analysis.vm_signs import VmSigns
 from cluster.tools.survey.costs.rates import rates_of
@@ -59,13 +59,13 @@ def estate(folder: Path, hosts: int, services: Sequence[Any] = ()) -> Datacenter
 
 def test_a_service_that_lacks_vms_is_broken_whatever_fails(tmp_path: Path) -> None:
     datacenter = estate(tmp_path, 3, SERVICES)
-    assert Outlook(datacenter).broken([]) == set()
+    assert ImpactModel(datacenter).broken([]) == set()
     *others, mail = datacenter.services
     [group] = mail.needs
     lacking = replace(mail, needs=(replace(group, least=len(group.vms) + 1),))
-    outlook = Outlook(replace(datacenter, services=(*others, lacking)))
-    assert outlook.broken([]) == {"mail"}
-    assert outlook.broken(["vm-3-1"]) == {"mail", "shop"}
+    impact = ImpactModel(replace(datacenter, services=(*others, lacking)))
+    assert impact.broken([]) == {"mail"}
+    assert impact.broken(["vm-3-1"]) == {"mail", "shop"}
 
 
 class MadeUpTrials:
@@ -115,12 +115,12 @@ def test_a_service_that_moves_to_a_host_later_has_a_cost(tmp_path: Path) -> None
     assert "vm-2-1" not in measured.harms
     shifts = {failure: {"vm-2-1": Shift(NO_SHIFT.lost_s + 7.0, NO_SHIFT.stuck)}}
     rate, *_ = rates_of(survey.run.datacenter, failure)
-    assert costs_of(survey.outlook, measured, shifts, rate, LASTS_S)["vm-2-1"].mean() == 7.0
+    assert costs_of(survey.impact, measured, shifts, rate, LASTS_S)["vm-2-1"].mean() == 7.0
 
 
 @pytest.mark.parametrize("hosts", [3, 12])
 def test_a_first_failure_signs_only_its_own_vms_again(tmp_path: Path, hosts: int) -> None:
-    signs = VmSigns(Outlook(estate(tmp_path, hosts)))
+    signs = VmSigns(ImpactModel(estate(tmp_path, hosts)))
     with patch.object(vm_signs, "digest", wraps=vm_signs.digest) as digest:
         after = signs.after_failure({}, down=["vm-1-1"], apart=["vm-1-2"])
     assert digest.call_count == 4
@@ -130,7 +130,7 @@ def test_a_first_failure_signs_only_its_own_vms_again(tmp_path: Path, hosts: int
 
 def test_signs_after_moves_equal_those_of_the_new_placement(tmp_path: Path) -> None:
     datacenter = estate(tmp_path, 3, SERVICES)
-    signs = VmSigns(Outlook(datacenter))
+    signs = VmSigns(ImpactModel(datacenter))
     before = MadeUpTrials(datacenter).placement
     after = before | {"vm-1-1": "h2"}
     derived = signs.with_spread(before).after_failure(after, down=(), apart=())
@@ -141,7 +141,7 @@ def test_signs_after_moves_equal_those_of_the_new_placement(tmp_path: Path) -> N
 
 def test_broken_services_are_those_of_a_look_at_all(tmp_path: Path) -> None:
     datacenter = estate(tmp_path, 3, SERVICES)
-    outlook = Outlook(datacenter)
+    impact = ImpactModel(datacenter)
     services = {each.name: each for each in datacenter.services}
 
     def is_broken(name: str, down: Sequence[str]) -> bool:
@@ -152,9 +152,9 @@ def test_broken_services_are_those_of_a_look_at_all(tmp_path: Path) -> None:
             for group in services[name].needs
         )
 
-    for size in range(len(outlook.specs) + 1):
-        for down in combinations(outlook.specs, size):
-            assert outlook.broken(down) == {name for name in services if is_broken(name, down)}
+    for size in range(len(impact.specs) + 1):
+        for down in combinations(impact.specs, size):
+            assert impact.broken(down) == {name for name in services if is_broken(name, down)}
 
 
 @pytest.mark.parametrize("looks", [0, 12])

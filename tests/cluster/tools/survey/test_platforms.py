@@ -16,7 +16,7 @@ from cluster.files.datacenter.resolved import resolved_text
 from cluster.tools.survey.analysis.equality import Equality
 from cluster.tools.survey.analysis.failures import failures_of
 from cluster.tools.survey.analysis.harm import Harm
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.services import services_of
 from cluster.tools.survey.analysis.side_effects import stranded
 from cluster.tools.survey.costs.rates import rates_of
@@ -101,7 +101,7 @@ def test_a_reset_costs_the_boot_of_hosts(tmp_path: Path, repair_s: float, lost_s
     [failure] = (each for each in failures_of(datacenter, ()) if str(each) == NETWORK)
     measured = MeasuredCost((failure,), 1, {"vm1": Harm(200, 1, 10, lasted_s=260, resets=True)})
     [rate] = rates_of(datacenter, failure)
-    assert costs_of(Outlook(datacenter), measured, {}, rate, repair_s)["vm1"].mean() == lost_s
+    assert costs_of(ImpactModel(datacenter), measured, {}, rate, repair_s)["vm1"].mean() == lost_s
 
 
 @pytest.mark.parametrize(
@@ -109,13 +109,13 @@ def test_a_reset_costs_the_boot_of_hosts(tmp_path: Path, repair_s: float, lost_s
 )
 def test_duties_set_hosts_apart(tmp_path: Path, cluster: Any, vrm: Any, classes: int) -> None:
     datacenter = load(design(tmp_path, 2, cluster, vrm=vrm))
-    equality = Equality(Outlook(datacenter), {"vm1": "h1"})
+    equality = Equality(ImpactModel(datacenter), {"vm1": "h1"})
     assert len(equality.classes([*failures_of(datacenter, ())][:2])) == classes
 
 
 def test_a_vm_outside_services_sets_its_host_apart_if_it_stays_down(tmp_path: Path) -> None:
     datacenter = load(design(tmp_path, 2, {}))
-    equality = Equality(Outlook(datacenter), {"vm1": "h1", "own": "h2"})
+    equality = Equality(ImpactModel(datacenter), {"vm1": "h1", "own": "h2"})
     assert len(equality.classes([*failures_of(datacenter, ())][:2])) == 2
 
 

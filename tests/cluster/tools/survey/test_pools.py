@@ -14,7 +14,7 @@ from cluster.studies.answers import answers
 from cluster.tools.survey.analysis.equality import Equality
 from cluster.tools.survey.analysis.failures import DISKS, failures_of
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, Harm, TrialMethod
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.services import Basis, services_of
 from cluster.tools.survey.findings.reasons import Reasons
 from cluster.tools.survey.simulation.trials import trials
@@ -70,7 +70,7 @@ def tried(file, *names):
         known = {str(each): each for each in failures_of(run.datacenter, run.services)}
         [result] = run.run([Case(tuple((FIRST_S, known[it]) for it in names), run.lasts_s)])
         assert not result.problem
-        reasons = Reasons(run.datacenter, Outlook(run.datacenter), run.placement)
+        reasons = Reasons(run.datacenter, ImpactModel(run.datacenter), run.placement)
         return result, {
             it: reasons.of(result, it) for it, harm in result.harms.items() if harm.stuck
         }
@@ -139,7 +139,7 @@ def test_local_volumes_wait_for_their_host_and_are_lost_with_its_disks(tmp_path)
 @pytest.mark.parametrize(("like", "sizes"), [("ceph", [3, 1, 2]), ("vsan", [1] * 6)])
 def test_hosts_differ_by_their_duties_in_a_pool(tmp_path, like, sizes):
     datacenter = services_of(load(written(tmp_path, two_clusters(like=like))))
-    equality = Equality(Outlook(datacenter), {"vm-h5": "h5", "vm-h6": "h6"})
+    equality = Equality(ImpactModel(datacenter), {"vm-h5": "h5", "vm-h6": "h6"})
     assert list(map(len, equality.classes(list(failures_of(datacenter, ()))[:6]))) == sizes
 
 

@@ -13,7 +13,7 @@ from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.remedies.table import REMEDIES, remedy_for
 from cluster.tools.survey.analysis.failures import failures_of
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, Harm, TrialResult
-from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.findings.reasons import QUEUED_S, Reasons
 from cluster.tools.survey.yearly.assumptions import assumptions_of
@@ -81,7 +81,7 @@ def reason(
     result = TrialResult(
         case, harms, tuple(recoveries), frozenset(vms), accounts={service: account}
     )
-    return Reasons(datacenter, Outlook(datacenter), PLACEMENT).of(result, service)
+    return Reasons(datacenter, ImpactModel(datacenter), PLACEMENT).of(result, service)
 
 
 def test_an_array_that_loses_both_nodes(datacenter: Datacenter) -> None:

@@ -2,7 +2,7 @@
  * What is down, with its reason and its expected end, and an account as one bar of phases.
  * @import { Account, Phase } from "../accounts.js"
  */
-import { downtimeOf, lastToReturn, lostUntil, namesOf, outlookOn, phaseOn } from "../accounts.js";
+import { downtimeOf, estimateOn, lastToReturn, lostUntil, namesOf, phaseOn } from "../accounts.js";
 import { exact } from "../outages.js";
 import { h } from "../ui.js";
 
@@ -25,16 +25,16 @@ export function DownNow(groups, time, heading) {
   return [groups.slice(0, MOST).map((group, row) => {
     const last = lastToReturn(group, time), vms = group.filter(({ kind }) => kind !== last.kind);
     const also = phaseOn(last, time).ending === "unknown" ? "Also down" : "Down for the same reason";
-    return h("div.account", h(row ? "h3" : heading, downtimeOf(group, time)), Outlook(last, time),
+    return h("div.account", h(row ? "h3" : heading, downtimeOf(group, time)), RecoveryEstimate(last, time),
       vms.length > 0 && h("p.quiet", `${also}: ${namesOf(vms)[0]}`), !row && Bar(last, time));
   }), rest.length > 0 && h("p.quiet", `For other reasons, ${downtimeOf(rest, time)}.`)];
 }
 
 /** @param {Account} account @param {number} time */
-export function Outlook(account, time) {
-  const outlook = outlookOn(account, time);
-  if (!outlook) return h("p", h("b", "Now: "), phaseOn(account, time).text);
-  const { now, due, end, then } = outlook, left = due != null && `, about ${span(due - time)} left`;
+export function RecoveryEstimate(account, time) {
+  const estimate = estimateOn(account, time);
+  if (!estimate) return h("p", h("b", "Now: "), phaseOn(account, time).text);
+  const { now, due, end, then } = estimate, left = due != null && `, about ${span(due - time)} left`;
   return [now.map((text) => h("p", h("b", "Now: "), text, left)), end && h("p", h("b", "End: "), end), then && h("p", h("b", "Then: "), then)];
 }
 

@@ -6,7 +6,7 @@ import { movesUntil, stateAt } from "../migrations.js";
 import { short } from "../names.js";
 import { outOfSync } from "../ports.js";
 import { downAt } from "../accounts.js";
-import { Outlook } from "./account.js";
+import { RecoveryEstimate } from "./account.js";
 import { describeTakeover, takeoversUntil } from "../fault_tolerance.js";
 import { gapOf } from "../outages.js";
 import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, OFF, PROTECTED, reports, RUNS, STATE_SIGNS, STATES, UNREACHABLE } from "../run.js";
@@ -55,7 +55,7 @@ export function Vm(page) {
   return h("section", { key: "vm", paint: reveal(state.vm ?? "") },
     h("h2", state.vm, h("small", [host ? `on ${host}` : look !== OFF && "not on a host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "running, but "}unreachable` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
-    account && h("div.account", Outlook(account, time)),
+    account && h("div.account", RecoveryEstimate(account, time)),
     VmActions(page, state.vm ?? ""),
     VmProgram(page, state.vm ?? ""),
     VmDetails(page, row, vmFtFacts(page, state.vm ?? "")),

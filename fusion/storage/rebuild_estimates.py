@@ -12,7 +12,7 @@ from fusion.units import MIB
 _LITTLE_BYTES = 64 * MIB
 
 
-class PoolOutlook:
+class RebuildEstimator:
     """Remembers ``ends_of_waits`` of a pool until that changes: it plays through all rebuilds."""
 
     def __init__(self) -> None:

@@ -1,4 +1,4 @@
-"""The outlook of a guest that has not booted yet includes its wait for other VMs."""
+"""The recovery estimate of a guest that has not booted yet includes its wait for other VMs."""
 
 from unittest import mock
 
@@ -7,7 +7,7 @@ import pytest
 from cluster import Datacenter
 from cluster.api.operations import outage_explanations
 from fusion.health.accounts.accounting import open_accounts
-from fusion.health.accounts.words import outlook
+from fusion.health.accounts.words import recovery_estimate
 from tests.support.availability.cold_starts import NEEDS_DB, estate, vm
 from tests.support.plugins.seeded_tests import rest_at_night
 
@@ -46,13 +46,13 @@ ENDLESS = {
 
 
 def lose_h1(dc):
-    """Return the outlook of shop while h1 is being fenced."""
+    """Return the recovery estimate of shop while h1 is being fenced."""
     dc.fault("host_crash", "h1")
     dc.run(5)
     with mock.patch.object(outage_explanations, "open_accounts", wraps=open_accounts) as explained:
         dc.status()
     facts = explained.call_args.args[0]
-    return "\n".join(outlook(open_accounts(facts)[0], facts.now_s).lines())
+    return "\n".join(recovery_estimate(open_accounts(facts)[0], facts.now_s).lines())
 
 
 def assert_predicts_return(dc):

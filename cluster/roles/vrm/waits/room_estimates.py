@@ -28,7 +28,7 @@ _Group = tuple[tuple[Vm, ...], tuple[Host, ...], tuple[Host, ...]]
 
 
 @dataclass(eq=False)
-class RoomOutlook:
+class RoomEstimator:
     """Tries the placement in advance, so that no VM without room is promised a return."""
 
     core: Core

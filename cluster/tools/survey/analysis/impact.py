@@ -1,4 +1,4 @@
-"""Outlook: which failures look harmful, from where VMs are, before anything is simulated."""
+"""Likely impact of failures, estimated from the VM placement before anything is simulated."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ class _Outcome(NamedTuple):
 class Room:
     """Room that hosts have for the VMs of others, with VMs as ``placement`` says."""
 
-    def __init__(self, outlook: Outlook, placement: Mapping[str, str]) -> None:
+    def __init__(self, impact: ImpactModel, placement: Mapping[str, str]) -> None:
         self.placement = placement
-        self._datacenter = outlook.datacenter
-        self._restarts = outlook.restarts
-        hosts = outlook.restarts.hosts_with(placement)
+        self._datacenter = impact.datacenter
+        self._restarts = impact.restarts
+        hosts = impact.restarts.hosts_with(placement)
         state = hosts.state.copy()
-        state[[host.standby for host in outlook.datacenter.hosts]] = NORMAL  # HA wakes them
+        state[[host.standby for host in impact.datacenter.hosts]] = NORMAL  # HA wakes them
         self._hosts = replace(hosts, state=state)
         self._outcomes: dict[frozenset[str], _Outcome] = {}
         self._vms: dict[str, list[str]] = {}
@@ -80,7 +80,7 @@ class Room:
         return _Outcome(frozenset(lost).difference(rows), some(hosts.memory_free_bytes < 0))
 
 
-class Outlook:
+class ImpactModel:
     """Estimates the impact of failures from the datacenter file alone, without a simulation."""
 
     def __init__(self, datacenter: Datacenter) -> None:

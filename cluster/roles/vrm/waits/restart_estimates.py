@@ -19,10 +19,10 @@ from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.waits.array_waits import ArrayWaits
 from cluster.roles.vrm.waits.host_boots import HostBoots
 from cluster.roles.vrm.waits.host_waits import HostWaits
-from cluster.roles.vrm.waits.management_outlook import with_management
-from cluster.roles.vrm.waits.needs_outlook import with_needs
-from cluster.roles.vrm.waits.queue_outlook import with_turns
-from cluster.roles.vrm.waits.room_outlook import RoomOutlook
+from cluster.roles.vrm.waits.management_estimates import with_management
+from cluster.roles.vrm.waits.needs_estimates import with_needs
+from cluster.roles.vrm.waits.queue_estimates import with_turns
+from cluster.roles.vrm.waits.room_estimates import RoomEstimator
 from cluster.rpc.v1.common_pb2 import GUEST_FAULT_DISK_TIMEOUT
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.steps import Step
@@ -57,14 +57,14 @@ _WITHOUT_FURTHER_STEPS = (
 
 
 @dataclass(eq=False)
-class RestartOutlook:
+class RestartEstimator:
     """Completes the declared waits, so that no status promises a return too early."""
 
     core: Core
     boots: HostBoots
     arrays: ArrayWaits
     given_up: GivenUpStarts
-    room: RoomOutlook
+    room: RoomEstimator
     priorities: RestartSteps
 
     def complete(self, declared: Sequence[Wait], lost_s: Mapping[Vm, float]) -> list[Wait]:

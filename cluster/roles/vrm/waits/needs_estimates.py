@@ -20,7 +20,7 @@ def with_needs(waits: Sequence[Wait], inventory: Inventory, now_s: float) -> lis
 
     A wait for needs has no end if no timer brings one back, or if the guest gives up before that.
     """
-    for_needs = _NeedsOutlook(waits, inventory, now_s).waits_for_needs()
+    for_needs = _NeedsEstimator(waits, inventory, now_s).waits_for_needs()
 
     def completed(wait: Wait) -> Wait:
         expected = for_needs.get(wait.vm)
@@ -34,7 +34,7 @@ def with_needs(waits: Sequence[Wait], inventory: Inventory, now_s: float) -> lis
     return [completed(wait) for wait in waits]
 
 
-class _NeedsOutlook:
+class _NeedsEstimator:
     """Estimates the returns of the guests that wait for needs, or will after their boot."""
 
     def __init__(self, waits: Sequence[Wait], inventory: Inventory, now_s: float) -> None:
