@@ -28,14 +28,14 @@ class Health:
     spares_links: bool = False
 
 
-def health_of(fault: Fault, struck: Collection[str], why: str) -> Health:
-    """Return the health of ``fault``, which has ``struck`` some of its targets; ``why`` is the
+def health_of(fault: Fault, affected: Collection[str], why: str) -> Health:
+    """Return the health of ``fault``, which has ``affected`` some of its targets; ``why`` is the
     reason for the others.
     """
-    missed = tuple(target for target in fault.targets if target not in struck)
+    missed = tuple(target for target in fault.targets if target not in affected)
     if len(missed) == len(fault.targets):
         return Health(False, f"{', '.join(missed)} {why}", missed)
-    hit = ", ".join(target for target in fault.targets if target in struck)
+    hit = ", ".join(target for target in fault.targets if target in affected)
     but = f", but {', '.join(missed)} {why}" if missed else ""
     return Health(True, f"{fault.kind} on {hit}{but}", missed)
 

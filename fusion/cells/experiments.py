@@ -224,7 +224,7 @@ def _is_sure_to_hit_manager(experiment: Experiment, part: Datacenter) -> bool:
     arrays = {array for vm in managers for array in vm.arrays}
 
     def exposed_to(spec: FaultSpec) -> set[str]:
-        if spec.strikes_only(PartyRole.VM):
+        if spec.targets_only(PartyRole.VM):
             return vms
         if spec.stops_array:
             return arrays

@@ -42,7 +42,7 @@ class InjectedFault:
 
     @property
     def disturbs_requests(self) -> bool:
-        """Whether it strikes the network over which VMs are asked."""
+        """Whether it affects the network over which VMs are asked."""
         of_network = spec_of(self.kind).mechanism in _NETWORK_MECHANISMS
         return of_network and (not self.planes or "service" in self.planes)
 
@@ -79,7 +79,7 @@ def likeliest_fault(
         is_over = fault.to_s < from_s and not (is_direct and spec.stops_vms)
         is_mild = not _is_severe(spec)
         # A fault of the VRM prolongs an outage, but stops no VM.
-        is_of_vrm = spec.strikes_only(PartyRole.VRM, PartyRole.VRM_NODE)
+        is_of_vrm = spec.targets_only(PartyRole.VRM, PartyRole.VRM_NODE)
         apart_s = abs(fault.from_s - from_s)
         return is_late, is_over, is_mild, not is_direct, is_of_vrm, apart_s
 

@@ -73,7 +73,7 @@ def vms_of_need(need: str, names: Collection[str]) -> Sequence[str]:
 def boot_cycles(
     vms: Sequence[VmSpec], manager: Manager, with_ha: Collection[str]
 ) -> list[BootCycle]:
-    """Return the cycles that strike if all ``vms`` have to start anew, as after a power cut.
+    """Return the cycles that block boots if all ``vms`` have to start anew, as after a power cut.
 
     HA restarts the VMs ``with_ha``.
     """

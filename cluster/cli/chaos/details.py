@@ -74,7 +74,7 @@ def _accounts(run: Run) -> Iterator[Remark]:
 def _faults(evidence: Evidence) -> Iterator[Remark]:
     planned = {fault.name: fault for fault in evidence.experiment.faults}
     for fault in evidence.run.faults:
-        # Lost disks also strike VMs on other hosts.
+        # Lost disks also affect VMs on other hosts.
         has_vms = fault.vms and not spec_of(fault.kind).destroys_host_disks
         there = f"; affected VMs: {names(fault.vms)}" if has_vms else ""
         yield Remark(fault.name, format_fault(fault, planned.get(fault.name)) + there)
@@ -107,7 +107,7 @@ def _is_surveyed(kind: str) -> bool:
     """Return whether a survey tries a similar fault on each host."""
     spec = spec_of(kind)
     stops_hosts = spec.mode in (FailureMode.POWER_LOSS, FailureMode.HANG)
-    return (stops_hosts and spec.strikes_only(PartyRole.HOST)) or spec.cuts_links
+    return (stops_hosts and spec.targets_only(PartyRole.HOST)) or spec.cuts_links
 
 
 def _notes(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
@@ -117,8 +117,8 @@ def _notes(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
     if any(each.count or each.share for each in selectors):
         yield _DRAWN
     hosts = {host.name for host in datacenter.hosts}
-    struck = {name for each in run.faults if _is_surveyed(each.kind) for name in each.targets}
-    if evidence.verdict.judgement.is_success and hosts & struck and hosts - struck:
+    targets = {name for each in run.faults if _is_surveyed(each.kind) for name in each.targets}
+    if evidence.verdict.judgement.is_success and hosts & targets and hosts - targets:
         yield _OTHERS.format("racks" if any(each.targets.rack for each in faults) else "hosts")
     if run.programs is not None:
         yield from run.programs.remarks()

@@ -128,8 +128,8 @@ def _states(cluster: ClusterMeasures) -> str:
 
 def _services(measures: Sequence[ServiceMeasures]) -> str:
     """Return the services with the most downtime, and the number of those without any."""
-    struck = sorted(measures, key=lambda each: (-each.lost_s, -each.unmeasured_s))
-    lost = [f"{each.name} was {words}" for each in struck if (words := _trouble(each))]
+    worst_first = sorted(measures, key=lambda each: (-each.lost_s, -each.unmeasured_s))
+    lost = [f"{each.name} was {words}" for each in worst_first if (words := _trouble(each))]
     if not lost:
         return "no downtime"
     well = len(measures) - len(lost)

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Container, Sequence
 
 from cluster.live.network.fault_totals import FaultTotals
 from cluster.live.run.fault_registry import WrittenFault
-from fusion.chaos.faults.guests import StruckTargets
+from fusion.chaos.faults.guests import AffectedTargets
 from fusion.chaos.faults.parameters import DatastoreFill
 from fusion.spec import ArraySpec
 
@@ -25,7 +25,7 @@ class DatastoreFaults:
         self,
         datastores: Container[str],
         fill: Fill,
-        marks: StruckTargets,
+        marks: AffectedTargets,
         former_share: Callable[[str, float], float] = lambda _, __: 1.0,
     ) -> None:
         self._datastores = datastores
@@ -49,8 +49,8 @@ class DatastoreFaults:
         self._percents.update(wanted)
         for each in ours.values():
             for name in sorted({*each.fault.targets}):
-                if name in self._datastores and name not in self._marks.struck(each.name):
-                    self._marks.strike(each.name, name)
+                if name in self._datastores and name not in self._marks.affected(each.name):
+                    self._marks.mark_affected(each.name, name)
         return list(ours.values())
 
 
@@ -58,7 +58,7 @@ class DiskLosses:
     """Passes the hosts of ``spec`` whose disks recorded faults have destroyed to ``destroy``."""
 
     def __init__(
-        self, spec: ArraySpec, destroy: Callable[[Collection[str]], None], marks: StruckTargets
+        self, spec: ArraySpec, destroy: Callable[[Collection[str]], None], marks: AffectedTargets
     ) -> None:
         self._hosts = {host for each in spec.datastores if each.pool for host in each.pool.hosts}
         self._destroy = destroy
@@ -74,6 +74,6 @@ class DiskLosses:
         ]
         self._destroy({host for _, hosts in ours for host in hosts})
         for each, hosts in ours:
-            for host in sorted(hosts.difference(self._marks.struck(each.name))):
-                self._marks.strike(each.name, host)
+            for host in sorted(hosts.difference(self._marks.affected(each.name))):
+                self._marks.mark_affected(each.name, host)
         return [each for each, _ in ours]

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from cluster.live.run.fault_registry import WrittenFault
 from fusion.chaos.faults import guests
-from fusion.chaos.faults.guests import GuestControl, NetworkLoad, StruckTargets
+from fusion.chaos.faults.guests import AffectedTargets, GuestControl, NetworkLoad
 
 
 class LiveGuestFaults:
@@ -15,7 +15,7 @@ class LiveGuestFaults:
     def __init__(
         self,
         controller: GuestControl,
-        marks: StruckTargets,
+        marks: AffectedTargets,
         hog_network: NetworkLoad = lambda vm, rate_bps: None,
     ) -> None:
         self._faults = guests.GuestFaults(controller, marks, hog_network)

@@ -7,10 +7,10 @@ from typing import Protocol
 
 from cluster.live.network.reachability import RecordedReachability
 from cluster.live.run.fault_registry import WrittenFault
-from fusion.chaos.faults.guests import StruckTargets
+from fusion.chaos.faults.guests import AffectedTargets
 from fusion.chaos.faults.kinds import FaultMechanism
 from fusion.chaos.faults.ports import PortMistake, port_mistakes
-from fusion.chaos.faults.uplinks import LinkState, struck_hosts, uplinks_of
+from fusion.chaos.faults.uplinks import LinkState, affected_hosts, uplinks_of
 
 
 class LinkController(Protocol):
@@ -34,7 +34,7 @@ class UplinkFaults:
         self._state = LinkState()
 
     def apply(self, in_force: Sequence[WrittenFault]) -> list[WrittenFault]:
-        """Apply the active faults; return those that strike hosts here."""
+        """Apply the active faults; return those that affect hosts here."""
         state = self._reachability.uplinks
         if state != self._state:
             self._links.apply(state)
@@ -45,7 +45,7 @@ class UplinkFaults:
         if not ours:
             return []
         uplinks = uplinks_of(self._reachability.topology.read())
-        return [each for each in ours if self._hosts & struck_hosts(each.fault, uplinks)]
+        return [each for each in ours if self._hosts & affected_hosts(each.fault, uplinks)]
 
 
 class PortSettings(Protocol):
@@ -53,7 +53,7 @@ class PortSettings(Protocol):
 
     def replace(self, mistakes: Mapping[str, PortMistake]) -> None: ...
 
-    def strikes(self, vm: str) -> bool: ...
+    def affects(self, vm: str) -> bool: ...
 
 
 class PortFaults:
@@ -61,7 +61,7 @@ class PortFaults:
     serves.
     """
 
-    def __init__(self, settings: Callable[[], PortSettings | None], marks: StruckTargets) -> None:
+    def __init__(self, settings: Callable[[], PortSettings | None], marks: AffectedTargets) -> None:
         self._settings = settings
         self._marks = marks
 
@@ -73,8 +73,8 @@ class PortFaults:
         ours = [each for each in in_force if each.fault.kind.spec.mechanism is FaultMechanism.PORT]
         settings.replace(port_mistakes(each.fault for each in ours))
         for each in ours:
-            struck = self._marks.struck(each.name)
+            affected = self._marks.affected(each.name)
             for vm in each.fault.targets:
-                if vm not in struck and settings.strikes(vm):
-                    self._marks.strike(each.name, vm)
+                if vm not in affected and settings.affects(vm):
+                    self._marks.mark_affected(each.name, vm)
         return ours

@@ -31,19 +31,19 @@ class PairNodeLosses(LiveRoleCrashes):
     async def begin(self, written: WrittenFault) -> None:
         lost: list[str] = []
         for pair in self._lookup.run.nodes.values():
-            struck = [node for node in written.fault.targets if node in pair]
-            lost += struck[:1] if struck and await self._is_complete(pair) else ()
-        await self._book.strike(written, lost)
+            affected = [node for node in written.fault.targets if node in pair]
+            lost += affected[:1] if affected and await self._is_complete(pair) else ()
+        await self._book.inject(written, lost)
         await self._until_dead(written)
         await self._lookup.until(
-            lambda: self._book.records.struck(written.name) >= set(lost),
+            lambda: self._book.records.affected(written.name) >= set(lost),
             GONE_S,
             f"{', '.join(lost)} still has its disk",
         )
 
     async def health(self, written: WrittenFault) -> Health:
         health = await super().health(written)
-        lost = self._book.records.struck(written.name)
+        lost = self._book.records.affected(written.name)
         kept = [node for node in written.fault.targets if node not in lost]
         if not (health.acting and kept):
             return health

@@ -33,9 +33,9 @@ class Book:
         """Record a fault, and return it with its name."""
         return self.records.add(unnamed)
 
-    async def strike(self, written: WrittenFault, disks: Collection[str] = ()) -> None:
+    async def inject(self, written: WrittenFault, disks: Collection[str] = ()) -> None:
         """Stop or kill the victims of a fault. Those named in ``disks`` also lose their stores."""
-        signals.strike(self._run, written, written.victims, disks)
+        signals.inject(self._run, written, written.victims, disks)
 
     async def end(self, written: WrittenFault) -> None:
         """End a fault for the affected processes; its record remains."""
@@ -44,6 +44,6 @@ class Book:
     async def remove(self, written: WrittenFault, until_s: float | None) -> None:
         """Remove a fault that was healed at ``until_s``; None: it has never begun."""
         if until_s is not None:
-            struck = self.records.struck(written.name)
-            HealedFaults(self._run).keep(written.name, written.fault, until_s, struck)
+            affected = self.records.affected(written.name)
+            HealedFaults(self._run).keep(written.name, written.fault, until_s, affected)
         self.records.remove(written.name)

@@ -22,7 +22,7 @@ from cluster.live.run.run_state import RecordedProcess
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.runtime.injector import Health, health_of
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.faults.uplinks import Uplink, struck_hosts, uplinks_of
+from fusion.chaos.faults.uplinks import Uplink, affected_hosts, uplinks_of
 from fusion.errors import Refused
 
 
@@ -31,10 +31,10 @@ class UplinkFaultHandler(RecordedFaultHandler):
 
     def parties(self, fault: Fault) -> Sequence[str]:
         """Return the hosts whose agents apply ``fault``."""
-        return sorted(struck_hosts(fault, self._load_uplinks()))
+        return sorted(affected_hosts(fault, self._load_uplinks()))
 
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
-        """Return the processes that ``fault`` strikes directly, which are none.
+        """Return the processes that ``fault`` affects directly, which are none.
 
         It is called before the fault is recorded. Raises ``Refused`` if no agent could apply it.
         """
@@ -46,14 +46,14 @@ class UplinkFaultHandler(RecordedFaultHandler):
     async def health(self, written: WrittenFault) -> Health:
         """Return whether the fault acts, and which of its targets it has missed.
 
-        A target is struck if the process of any of its hosts has applied the fault.
+        A target is affected if the process of any of its hosts has applied the fault.
         """
         fault = written.fault
         applied_by = self._book.applied_by(written.name)
-        struck_targets = [
+        affected_targets = [
             target for target in fault.targets if applied_by & self._process_names(fault, target)
         ]
-        return health_of(fault, struck_targets, why="isn't on any powered-on host")
+        return health_of(fault, affected_targets, why="isn't on any powered-on host")
 
     def _process_names(self, fault: Fault, target: str) -> frozenset[str]:
         """Return all names under which the processes of the hosts of ``target`` may leave a mark.

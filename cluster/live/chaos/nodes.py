@@ -54,7 +54,7 @@ class NodeLosses:
     async def begin(self, written: WrittenFault) -> None:
         if any(map(is_far, written.victims)):
             await self._keep_journals(written.fault)
-        await self._book.strike(written)
+        await self._book.inject(written)
         # Ray may report the death of a role only when it has restarted it, which can take long.
         of_hosts = {each for each in written.victims if any(self._hosts_in(each))}
 

@@ -91,7 +91,7 @@ class SharedBook(Book):
             raise error_of(failure, "the datacenter") from failure
         return reply.name
 
-    async def strike(self, written: WrittenFault, disks: Collection[str] = ()) -> None:
+    async def inject(self, written: WrittenFault, disks: Collection[str] = ()) -> None:
         # One mark has both, so that no relay can have only a part of the order.
         if not await self._mark(written, Mark.SIGNAL, " ".join(disks)):
             raise FusionError(self._silence())

@@ -52,7 +52,7 @@ class Header(NamedTuple):
         raise ValueError("not a journal header")
 
 
-def note_strike(run: Path, process: RecordedProcess, cause: DownCause, at_s: float) -> None:
+def note_injection(run: Path, process: RecordedProcess, cause: DownCause, at_s: float) -> None:
     """Write that a fault has just stopped or killed ``process``, if it has a journal.
 
     Its header would miss a short hang, and is too coarse at high speeds.

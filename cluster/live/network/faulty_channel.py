@@ -2,7 +2,7 @@
 
 The effects are those of ``cluster.simulated.network.wires``. Messages on a cut link wait until it
 is healed, and a connection without a response is closed after the keepalive time. A lost call gets
-no response. Latency, limited bandwidth and a small loss delay messages. Loss strikes a stream when
+no response. Latency, limited bandwidth and a small loss delay messages. Loss hits a stream when
 it is opened and when it ends; its messages stay in order. An idle stream does not detect a cut.
 Time limits are kept by the channel around this one, which cancels late calls.
 """

@@ -52,7 +52,7 @@ class PowerHistory:
         powered_s: dict[str, float] = {}
         for span in spans:
             spec = span.fault.kind.spec
-            if spec.kills_server and spec.strikes_only(PartyRole.ARRAY, PartyRole.ARRAY_NODE):
+            if spec.kills_server and spec.targets_only(PartyRole.ARRAY, PartyRole.ARRAY_NODE):
                 ended_s = math.inf if span.ended_s is None else span.ended_s
                 for name in span.fault.targets:
                     powered_s[name] = max(ended_s, powered_s.get(name, ended_s))

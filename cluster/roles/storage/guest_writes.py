@@ -48,7 +48,7 @@ class GuestWrites:
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
         if self.growing_datastores():
             conditions.end_within(self.time_until_s((NEARLY_FULL, 1.0)))
-            # A renewal has to store the skipped writes before a fault can strike the array.
+            # A renewal has to store the skipped writes before a fault can affect the array.
             conditions.need_lead(2 * self._renewal_s)
 
     def skip(self, skip: Skip) -> None:

@@ -27,10 +27,10 @@ WithoutEffect = Callable[[str], None]
 
 @dataclass(slots=True, eq=False)
 class _UnderWay:
-    """An active fault, the VMs that it has struck, and an event for when those are all."""
+    """An active fault, the VMs that it has affected, and an event for when those are all."""
 
     fault: Fault
-    struck: set[str] = field(default_factory=set)
+    affected: set[str] = field(default_factory=set)
     complete: asyncio.Event = field(default_factory=asyncio.Event)
 
 
@@ -73,7 +73,7 @@ class SimulatedGuestFaults:
 
     @contextmanager
     def under(self, fault: Fault) -> Iterator[None]:
-        """Keep ``fault`` active within the block; it strikes each VM as soon as its guest works."""
+        """Keep ``fault`` active within the block; it affects each VM as soon as its guest works."""
         if not self._count:
             self._world.supply.came_on.follow(lambda _: self._check_all())
         self._count += 1
@@ -82,32 +82,32 @@ class SimulatedGuestFaults:
         self._check_all()
         yield
         for vm in fault.targets:
-            if vm not in under_way.struck:
+            if vm not in under_way.affected:
                 self._report_missed(f"{fault.kind} on VM {vm}, whose guest was down the whole time")
         del self._under_way[name]
         self._check_all()
 
-    def struck_by(self, fault: Fault) -> frozenset[str]:
-        """Return the VMs that the active ``fault`` has struck."""
-        found = (each.struck for each in self._under_way.values() if each.fault is fault)
+    def affected_by(self, fault: Fault) -> frozenset[str]:
+        """Return the VMs that the active ``fault`` has affected."""
+        found = (each.affected for each in self._under_way.values() if each.fault is fault)
         return frozenset().union(*found)
 
     async def complete(self, fault: Fault) -> None:
-        """Return once ``fault`` has struck all its VMs, or after a time limit."""
+        """Return once ``fault`` has affected all its VMs, or after a time limit."""
         with suppress(TimeoutError):
             async with self._world.clock.timeout(COMPLETION_LIMIT_S):
                 for each in [each for each in self._under_way.values() if each.fault is fault]:
                     await each.complete.wait()
 
-    # Interface ``fusion.chaos.faults.guests.StruckTargets``
+    # Interface ``fusion.chaos.faults.guests.AffectedTargets``
 
-    def struck(self, fault: str) -> frozenset[str]:
-        return frozenset(self._under_way[fault].struck)
+    def affected(self, fault: str) -> frozenset[str]:
+        return frozenset(self._under_way[fault].affected)
 
-    def strike(self, fault: str, target: str) -> None:
+    def mark_affected(self, fault: str, target: str) -> None:
         under_way = self._under_way[fault]
-        under_way.struck.add(target)
-        if under_way.struck.issuperset(under_way.fault.targets):
+        under_way.affected.add(target)
+        if under_way.affected.issuperset(under_way.fault.targets):
             under_way.complete.set()
 
     # Internal

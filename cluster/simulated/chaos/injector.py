@@ -22,7 +22,7 @@ from cluster.simulated.chaos.management import spares_active_node
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, FaultMechanism, PartyRole
-from fusion.chaos.faults.management import strikes_management
+from fusion.chaos.faults.management import affects_management
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError
@@ -55,7 +55,7 @@ class SimulatedInjector:
         supply = self._world.supply
         found = {host: n for host, n in supply.incarnations.items() if supply.requested[host]}
         kept = tuple(self._kept_disks(fault))
-        of_management = strikes_management(fault, self._world.datacenter)
+        of_management = affects_management(fault, self._world.datacenter)
         begun = asyncio.get_running_loop().create_future()
         end = asyncio.Event()
         task = self._world.spawn(self._keep_active(fault, begun, end))
@@ -86,13 +86,13 @@ class SimulatedInjector:
             is_down = facts is None or facts.management_down()
             return MANAGEMENT_IS_DOWN if is_down else health_of(fault, (), MANAGEMENT_IS_UP)
         if fault.kind.spec.mechanism is FaultMechanism.GUEST:
-            return health_of(fault, self.runner.guests.struck_by(fault), NO_WORKING_GUEST)
-        struck = [target for target in fault.targets if self._is_struck(under_way, target)]
+            return health_of(fault, self.runner.guests.affected_by(fault), NO_WORKING_GUEST)
+        affected = [target for target in fault.targets if self._is_affected(under_way, target)]
         why = OLD_PORTS if fault.kind.spec.mechanism is FaultMechanism.PORT else "is not affected"
-        health = health_of(fault, struck, NO_LINK if fault.kind.spec.of_links else why)
+        health = health_of(fault, affected, NO_LINK if fault.kind.spec.of_links else why)
         if health.acting and (kept := under_way.kept):
             missed = tuple(dict.fromkeys((*health.missed, *kept)))
-            return Health(True, f"{', '.join(struck)} is dead; {kept[0]} {KEEPS_DISK}", missed)
+            return Health(True, f"{', '.join(affected)} is dead; {kept[0]} {KEEPS_DISK}", missed)
         return health
 
     def _kept_disks(self, fault: Fault) -> Iterator[str]:
@@ -118,7 +118,7 @@ class SimulatedInjector:
                 raise
             begun.set_exception(refusal)
 
-    def _is_struck(self, under_way: _UnderWay, target: str) -> bool:
+    def _is_affected(self, under_way: _UnderWay, target: str) -> bool:
         """Return whether the state of ``target`` shows the effect of the fault."""
         world, kind = self._world, under_way.fault.kind
         if kind.spec.mechanism is FaultMechanism.UPLINK:
@@ -129,7 +129,7 @@ class SimulatedInjector:
             return self.runner.hosts.has_effect(kind, target)
         if kind.spec.mechanism is FaultMechanism.SITE:
             return self.runner.sites.has_effect(kind, target)
-        if kind.spec.strikes_only(PartyRole.ARRAY) and target in world.storage.pairs:
+        if kind.spec.targets_only(PartyRole.ARRAY) and target in world.storage.pairs:
             pair = world.storage.pairs[target]  # its other node may have taken over
             if kind.spec.hangs_process:
                 return any(map(_hangs, pair.processes.values()))
@@ -160,17 +160,17 @@ class SimulatedInjector:
         return target not in gone and any(node_of(name) != node_of(target) for name in peers)
 
     def process(self, kind: FaultKind, target: str) -> SimulatedProcess | None:
-        """Return the process that a crash or hang of ``kind`` strikes."""
+        """Return the process that a crash or hang of ``kind`` targets."""
         world = self._world
-        if kind.spec.strikes_only(PartyRole.VRM):
+        if kind.spec.targets_only(PartyRole.VRM):
             return world.vrm_process
-        if kind.spec.strikes_only(PartyRole.GATEWAY):
+        if kind.spec.targets_only(PartyRole.GATEWAY):
             return world.gateway_process
-        if kind.spec.strikes_only(PartyRole.ARRAY):
+        if kind.spec.targets_only(PartyRole.ARRAY):
             return world.array_process(target)
-        if kind.spec.strikes_only(PartyRole.VRM_NODE):
+        if kind.spec.targets_only(PartyRole.VRM_NODE):
             return world.vrm_pair.processes.get(target) if world.vrm_pair else None
-        if kind.spec.strikes_only(PartyRole.ARRAY_NODE):
+        if kind.spec.targets_only(PartyRole.ARRAY_NODE):
             return world.storage.pair_of(target).processes.get(target)
         return world.supply.process(target)
 

@@ -14,30 +14,30 @@ from fusion.chaos.faults.schedule import Fault
 @asynccontextmanager
 async def management_down(world: SimulatedWorld, fault: Fault) -> AsyncIterator[None]:
     """Keep management down within the block, also in VRMs that start meanwhile."""
-    struck: list[Vrm] = []
+    taken_down: list[Vrm] = []
 
     def reasons() -> list[str]:
         return [] if spares_active_node(world, fault) else [why_down(fault)]
 
     def notify() -> None:
-        for vrm in struck:
+        for vrm in taken_down:
             vrm.management_faults.changed.notify()
 
-    def strike(vrm: Vrm) -> None:
-        struck.append(vrm)
+    def take_down(vrm: Vrm) -> None:
+        taken_down.append(vrm)
         vrm.management_faults.sources.append(reasons)
         vrm.management_faults.changed.notify()
 
     if world.vrm is not None:
-        strike(world.vrm)
-    world.vrm_made.follow(strike)
+        take_down(world.vrm)
+    world.vrm_made.follow(take_down)
     if world.vrm_pair is not None:
         world.vrm_pair.address_moved.follow(notify)
     yield
     if world.vrm_pair is not None:
         world.vrm_pair.address_moved.unfollow(notify)
-    world.vrm_made.unfollow(strike)
-    for vrm in struck:
+    world.vrm_made.unfollow(take_down)
+    for vrm in taken_down:
         vrm.management_faults.sources.remove(reasons)
     notify()
 

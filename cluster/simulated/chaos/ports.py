@@ -46,7 +46,7 @@ class SimulatedPortFaults:
         """Return whether the VRM has a mistake at the ports of ``vm``, which exists."""
         facts = self._world.vrm_facts
         switch = None if facts is None else facts.network
-        return switch is not None and switch.mistakes.strikes(vm)
+        return switch is not None and switch.mistakes.affects(vm)
 
     def _send(self) -> asyncio.Task[None]:
         """Have the VRM replace its mistakes by those of all active faults."""

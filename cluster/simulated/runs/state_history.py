@@ -16,7 +16,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.history_file import HistoryFileWriter
 from cluster.telemetry.state_history.recorder import about
 from cluster.telemetry.state_history.settings import settings
-from cluster.telemetry.state_history.struck import SitePower
+from cluster.telemetry.state_history.stopped_hosts import SitePower
 
 #: Most frames of a run. Longer runs have fewer in a second.
 MOST_FRAMES = 3600

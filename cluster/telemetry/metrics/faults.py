@@ -1,4 +1,4 @@
-"""Metrics of injected faults, with the parties that they have struck."""
+"""Metrics of injected faults, with the parties that they have affected."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class FaultMetrics(Collector):
 
 
 def _part(fault: Fault) -> str:
-    """Return the part of the datacenter that ``fault`` strikes, such as ``host`` or ``link``."""
+    """Return the part of the datacenter that ``fault`` targets, such as ``host`` or ``link``."""
     spec = fault.kind.spec
     return (
         spec.mechanism.value

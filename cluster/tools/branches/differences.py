@@ -25,7 +25,7 @@ _NUMBER = re.compile(r"\d[\d.,]*")
 class Difference:
     """An event that only one run has, or both at different instants; the other has ``None``.
 
-    ``about`` is the VM, host or other party that it strikes; empty if it is about none.
+    ``about`` is the VM, host or other party that it affects; empty if it is about none.
     """
 
     text: str

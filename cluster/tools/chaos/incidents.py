@@ -62,7 +62,7 @@ class Incidents:
     ) -> None:
         """Start ``faults`` until ``for_s`` have passed, or until it is cancelled.
 
-        If time jumps by more than ``every_s``, the rest is postponed and doesn't strike at once.
+        If time jumps by more than ``every_s``, the rest is postponed and isn't injected at once.
         """
         zero_s = self._clock.now()
         end_s = zero_s + for_s

@@ -88,7 +88,7 @@ def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[s
 
 
 def launched_parties(datacenter: Datacenter) -> Parties:
-    """Return the parties that random faults strike: no VMs that the launch leaves stopped."""
+    """Return the parties that random faults can target: no VMs that the launch leaves stopped."""
     started = tuple(vm for vm in datacenter.vms if vm.at_launch)
     return Parties.of(replace(datacenter, vms=started))
 
@@ -144,8 +144,8 @@ def _one(
     lasts_s = float(np.clip(rng.lognormal(np.log(MEDIAN_S), SIGMA), LEAST_S, MOST_S))
     of_links = kind.spec.of_links
     ends = PartyRole.HOST, PartyRole.VRM_NODE, PartyRole.ARRAY_NODE
-    struck = parties.all_of(ends) if of_links else parties.targets_of(kind)
-    target = struck[int(rng.integers(len(struck)))]
+    eligible = parties.all_of(ends) if of_links else parties.targets_of(kind)
+    target = eligible[int(rng.integers(len(eligible)))]
     others = parties.all_of((PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM))
     for nodes in parties.pairs.values():
         if target in nodes:

@@ -15,7 +15,7 @@ from cluster.telemetry.state_history.history import CurrentTables, History
 from cluster.telemetry.state_history.recorder import Recorder
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.source import Source
-from cluster.telemetry.state_history.struck import SitePower, silenced, stopped_by
+from cluster.telemetry.state_history.stopped_hosts import SitePower, silenced, stopped_by
 from cluster.tools.console.broadcast import (
     CHANGES,
     FRAME,

@@ -167,7 +167,7 @@ class Attempt:
         ).run
         if problem := _why_failed(run, course):
             return Effects(phase, problem=problem, failed=True)
-        (struck,) = (each for each in run.faults if each.name == NAME)
+        (injected,) = (each for each in run.faults if each.name == NAME)
         instants = course.instants(run.lasted_s)
         lost = storage.pools.vms_with(Condition.LOST)
         effects = vm_effects(run, datacenter, instants, settled.world.guests.record)
@@ -176,7 +176,9 @@ class Attempt:
             phase,
             tuple(vms),
             tuple(service_effects(run, datacenter, instants, lost)),
-            "" if struck.observed else f"the fault would have no effect right now: {struck.unseen}",
+            ""
+            if injected.observed
+            else f"the fault would have no effect right now: {injected.unseen}",
             causes=tuple(side_effects(run, datacenter, fault, instants)),
             accounts=tuple(accounts_of(run, instants)),
             from_copies=tuple(dict.fromkeys(each.vm for each in run.from_local_copies)),

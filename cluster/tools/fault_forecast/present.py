@@ -21,7 +21,7 @@ from cluster.tools.fault_forecast.vm_changes import VmChange
 from fusion.availability.guest_record.entries import DownCause
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, PartyRole
-from fusion.chaos.faults.management import strikes_management
+from fusion.chaos.faults.management import affects_management
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.ends import VRM, with_added_hosts
 from fusion.chaos.splits.lanes import MANAGEMENT
@@ -286,7 +286,11 @@ def _presumed_deaths(
     running: Datacenter, reading: Reading, hosts: _DownHosts, faults: Sequence[ActiveFault]
 ) -> dict[str, ActiveFault]:
     """Return a crash for each replayed host that is down for no known reason."""
-    explained = _struck(running, reading, faults) | _outvoted(reading, hosts) | hosts.booting.keys()
+    explained = (
+        _affected_parties(running, reading, faults)
+        | _outvoted(reading, hosts)
+        | hosts.booting.keys()
+    )
     unexplained = hosts.replayed - explained
     return {
         host.spec.name: _death(host, reading)
@@ -301,7 +305,7 @@ def _array_crashes_before_boots(
     """Yield a crash for each array that boots. It ended when the array got power."""
     booted_s = reading.power.array_booted_s
     for crash in faults_of_parts(running):
-        is_of_arrays = crash.kind.spec.strikes_only(PartyRole.ARRAY, PartyRole.ARRAY_NODE)
+        is_of_arrays = crash.kind.spec.targets_only(PartyRole.ARRAY, PartyRole.ARRAY_NODE)
         for name in (name for name in crash.targets if is_of_arrays and name in booted_s):
             fault = replace(crash, targets=(name,))
             age_s = min(_silent_for_s(name, booted_s[name], reading), _since_last_cut_s(reading))
@@ -381,11 +385,13 @@ def _before_replay(vms: Sequence[PlannedVm], halted: Mapping[str, str]) -> Itera
 
 
 def _links(running: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> Reachability:
-    faults = [each.fault for each in active if not strikes_management(each.fault, running)]
+    faults = [each.fault for each in active if not affects_management(each.fault, running)]
     return Reachability.predicted(running, faults, reading.active_nodes)
 
 
-def _struck(running: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> set[str]:
+def _affected_parties(
+    running: Datacenter, reading: Reading, active: Sequence[ActiveFault]
+) -> set[str]:
     """Return the targets of ``active`` faults, and the other hosts that they cut from the VRM."""
     lanes = _links(running, reading, active).lanes(MANAGEMENT)
     cut_off = {host.name for host in running.hosts if lanes.is_cut(host.name, VRM)}

@@ -18,7 +18,7 @@ from fusion.studies.losses import Losses
 def is_calculable(kind: FaultKind) -> bool:
     """Return whether a fault takes hosts or arrays away for a time, as ``study --lose`` does."""
     spec = kind.spec
-    stops_hosts = spec.stops_vms and spec.strikes_only(PartyRole.HOST)
+    stops_hosts = spec.stops_vms and spec.targets_only(PartyRole.HOST)
     return spec.has_duration and (stops_hosts or spec.stops_array)
 
 

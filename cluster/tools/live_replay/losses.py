@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from cluster.runtime.parties import VRM, VRM_NODES
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, PartyRole
-from fusion.chaos.faults.management import strikes_management
+from fusion.chaos.faults.management import affects_management
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
@@ -58,7 +58,7 @@ class Losses:
         self.faults = [part for fault in faults for part in self._extended(fault)]
         self._silences: list[HostEvent] = []
         restarts = [*self._restarts()]
-        self._softened = [each for each in restarts if strikes_management(each, datacenter)]
+        self._softened = [each for each in restarts if affects_management(each, datacenter)]
         self.faults += [*self._deaths(), *restarts]
 
     @property
@@ -80,7 +80,7 @@ class Losses:
         """Yield ``fault`` until its targets were back: each for itself, if it crashed."""
         if fault.kind.spec.extent is Extent.MACHINE:
             return  # the VRM has the deaths of all its hosts
-        if strikes_management(fault, self._datacenter):
+        if affects_management(fault, self._datacenter):
             yield fault  # no process has to start
         elif fault.kind.spec.causes(FailureMode.CRASH, PartyRole.VRM) and not self._paired:
             yield _lasting(fault, self._next(_RESTARTED, "", fault.at_s))
@@ -172,7 +172,7 @@ class Losses:
             if fault.at_s <= until_s
             and fault.ends_s >= from_s
             and {event.host, VRM, *VRM_NODES} & {*fault.targets, *_peers(fault)}
-            and not strikes_management(fault, self._datacenter)
+            and not affects_management(fault, self._datacenter)
         ]
 
 

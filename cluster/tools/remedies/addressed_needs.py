@@ -1,6 +1,6 @@
 """The part of an experiment that an edit addresses, by which a redirected fault is judged.
 
-A fault that follows a VM to its new host also strikes the other VMs there. Their outages are
+A fault that follows a VM to its new host also affects the other VMs there. Their outages are
 weaknesses that the datacenter has without the edit too, and they can hide the outage in question.
 """
 
@@ -55,12 +55,12 @@ class AddressedNeeds:
         culprits = decisive_vms(evidence, datacenter)
         return is_explained and bool(culprits) and culprits.isdisjoint(self.vms)
 
-    def others_struck(self, run: Run) -> list[str]:
+    def others_affected(self, run: Run) -> list[str]:
         """Return the other needs of the same services that the faults of ``run`` have broken."""
         groups, _ = asked_by(self._findings, self._datacenter)
-        struck = {vm for fault in run.faults for vm in fault.vms}
+        affected = {vm for fault in run.faults for vm in fault.vms}
         others = (group for group in groups if not self._is_addressed(group))
-        return [format_group(str(group)) for group in others if breaks(struck, group)]
+        return [format_group(str(group)) for group in others if breaks(affected, group)]
 
     def _is_addressed(self, need: ServiceGroup) -> bool:
         return str(need) in self._missed or not self.vms.isdisjoint(need.vms)

@@ -114,7 +114,7 @@ def _stopped_hosts(fault: PlannedFault, datacenter: Datacenter) -> set[str]:
         sites = candidates(selector, spec.targets, Parties.of(datacenter))
         return {host.name for host in datacenter.hosts if sites == (datacenter.name,)}
     is_certain = not (selector.depends_on_run or selector.count or selector.share)
-    if not (is_certain and spec.stops_target and spec.strikes_only(PartyRole.HOST)):
+    if not (is_certain and spec.stops_target and spec.targets_only(PartyRole.HOST)):
         return set()
     return set(candidates(selector, spec.targets, Parties.of(datacenter)))
 

@@ -52,7 +52,7 @@ class Weakness:
     #: Groups of VMs that should replace each other, and that a keep-apart rule can help.
     gathered: tuple[ServiceGroup, ...]
     #: Targets of all faults, and whether a rack has taken one of the ``gathered`` groups.
-    struck: frozenset[str]
+    fault_targets: frozenset[str]
     is_of_rack: bool
     #: Time that the wait may take within the limit; negative if the other causes exceed that.
     allowed_s: float
@@ -137,19 +137,19 @@ def shorten_delay(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]
 
 def add_host(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     clusters = [cluster.name for cluster in weakness.clusters]
-    yield one_more_host(file, weakness.datacenter, clusters, weakness.struck)
+    yield one_more_host(file, weakness.datacenter, clusters, weakness.fault_targets)
 
 
 def one_more_host(
     file: WrittenDatacenter,
     datacenter: Datacenter,
     clusters: Iterable[str],
-    struck: Collection[str],
+    fault_targets: Collection[str],
 ) -> Edit:
-    """Return the edit that adds a host to each of ``clusters``. ``struck`` are hosts that fail."""
+    """Return the edit that adds a host to each of ``clusters``, whose ``fault_targets`` fail."""
     changes: list[FileChange] = []
     for cluster in clusters:
-        of_cluster, _ = new_hosts(file, datacenter, cluster, struck, 1)
+        of_cluster, _ = new_hosts(file, datacenter, cluster, fault_targets, 1)
         changes += of_cluster
     return Edit("one more host in each cluster" if len(changes) > 1 else "one more host", changes)
 
@@ -158,7 +158,7 @@ def new_hosts(
     file: WrittenDatacenter,
     datacenter: Datacenter,
     cluster: str,
-    struck: Collection[str],
+    fault_targets: Collection[str],
     count: int,
 ) -> tuple[list[FileChange], list[str]]:
     """Return the changes that add ``count`` hosts like the largest one, and their names.
@@ -167,7 +167,7 @@ def new_hosts(
     """
     plans = file.checked.hosts
     hosts = [host for host in datacenter.hosts if host.cluster == cluster]
-    spared_racks = [host.rack for host in hosts if host.name not in struck]
+    spared_racks = [host.rack for host in hosts if host.name not in fault_targets]
 
     def merit(index: int) -> tuple[bool, int, bool, int]:
         group = plans[index].group
@@ -273,7 +273,7 @@ def add_vrm_node(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
 
 
 def add_array_node(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
-    places = file.named_entries(("storage", "arrays"), weakness.struck)
+    places = file.named_entries(("storage", "arrays"), weakness.fault_targets)
     # A file can only replace all arrays of its base, which would hide those of the next import.
     follow_storage = all(file.is_in_base(it) and "standby" not in file.at(it) for it in places)
     if follow_storage:
@@ -311,7 +311,7 @@ def restart_isolated(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Ed
 def thicken_volumes(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     """Edit all needed VMs there, since one that has not frozen yet does so at its next write."""
     full = {volume.datastore for vm in weakness.vms for volume in vm.volumes}
-    full = (full & weakness.struck) or full
+    full = (full & weakness.fault_targets) or full
     changes = {}
     for vm in weakness.needed:
         grows = [volume.thin and volume.datastore in full for volume in vm.volumes]

@@ -27,7 +27,7 @@ class Escapes:
         self._rack_of = {host.name: host.rack for host in edited.hosts}
         faults = all_planned_faults(loaded.experiment, loaded.datacenter)
         self._experiment = replace(loaded.experiment, faults=faults, random_faults=False)
-        #: VMs that each fault has yet to strike.
+        #: VMs that each fault has yet to affect.
         self._escaped = {it.name: [vm for vm in it.vms if vm in decisive] for it in run.faults}
 
     @property
@@ -42,9 +42,9 @@ class Escapes:
     def objections(self, run: Run) -> Iterator[str]:
         """Yield clauses on escapes that no fault can follow."""
         old_host_of = _placement(self._before)
-        struck = {name for it in self._observed.values() for name in (*it.vms, *it.targets)}
+        affected = {name for it in self._observed.values() for name in (*it.vms, *it.targets)}
         # These suffered where they were without being on a target, as behind a switch.
-        beside = self._decisive - struck
+        beside = self._decisive - affected
         if moved := sorted(vm for vm in beside if old_host_of.get(vm) != self._host_of.get(vm)):
             yield f"it moves {some_of(moved)} out of the fault's reach, so it can't be tested"
         hosts = self._rack_of.keys()

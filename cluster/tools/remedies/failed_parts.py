@@ -1,7 +1,7 @@
 """The failed part behind an outage, for advice that the wait of a VM alone would get wrong.
 
 Most advice needs a host that the faults spare: to restart a VM there, to keep a second VM there, or
-to count its vote. If there is none, the same faults would strike the same need under that advice.
+to count its vote. If there is none, the same faults would affect the same need under that advice.
 It is then replaced by advice on the part that all hosts depend on.
 """
 

@@ -24,4 +24,4 @@ def add_processors(shortfall: Shortfall, file: WrittenDatacenter) -> Iterator[Ed
     }
     datacenter = shortfall.datacenter
     if clusters := {host.cluster for host in datacenter.hosts if host.name in short_hosts}:
-        yield one_more_host(file, datacenter, sorted(clusters), shortfall.struck)
+        yield one_more_host(file, datacenter, sorted(clusters), shortfall.fault_targets)

@@ -36,15 +36,15 @@ def harm_to_others(before: Run, after: Run, *, is_redirected: bool) -> Iterator[
     """Object if a service or a VM pays for the edit.
 
     A VM that only now is on a target needs its restart, like the VM whose place it took. Faults
-    that were redirected strike other services anyway, so only the remaining VMs can be compared.
+    that were redirected affect other services anyway, so only the remaining VMs can be compared.
     """
-    newly_struck = _struck_vms(after) - _struck_vms(before)
+    newly_affected = _affected_vms(after) - _affected_vms(before)
     old_accounts = _indexed(before)
     for new in after.accounts:
         if new.kind is AccountKind.SERVICE:
             is_excused = is_redirected
         else:
-            is_excused = new.name in newly_struck and (is_redirected or not stays_down(new))
+            is_excused = new.name in newly_affected and (is_redirected or not stays_down(new))
         if is_excused:
             continue
         old = _counterpart(new, old_accounts)
@@ -84,5 +84,5 @@ def stays_down(account: OutageAccount) -> bool:
     return account.is_open and account.returns_s == math.inf
 
 
-def _struck_vms(run: Run) -> set[str]:
+def _affected_vms(run: Run) -> set[str]:
     return {vm for fault in run.faults for vm in fault.vms}

@@ -45,7 +45,7 @@ def remove_obstacles(shortfall: Shortfall, file: WrittenDatacenter) -> Iterator[
             yield Edit("a CPU baseline", list(_baselines(file, datacenter, clusters)))
         if kind in _LACK_HOSTS:
             names = [cluster.name for cluster in clusters]
-            yield one_more_host(file, datacenter, names, shortfall.struck)
+            yield one_more_host(file, datacenter, names, shortfall.fault_targets)
 
 
 def _concerns(order: OperatorRequest, cluster: str, datacenter: Datacenter) -> bool:

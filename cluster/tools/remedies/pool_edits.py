@@ -19,7 +19,7 @@ def enlarge_pool(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     name = weakness.wait.subject
     for place in file.named_entries(("storage", "pools"), [name]):
         pool = datacenter.pools[name]
-        absent = len((weakness.struck | weakness.ordered_hosts).intersection(pool.hosts))
+        absent = len((weakness.fault_targets | weakness.ordered_hosts).intersection(pool.hosts))
         if not 0 < absent <= _MOST_ABSENT:
             return
         voters = 2 * absent + 1
@@ -29,7 +29,7 @@ def enlarge_pool(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
         added: list[str] = []
         if lacking > 0:
             cluster = next(host.cluster for host in datacenter.hosts if host.name in pool.hosts)
-            changes, added = new_hosts(file, datacenter, cluster, weakness.struck, lacking)
+            changes, added = new_hosts(file, datacenter, cluster, weakness.fault_targets, lacking)
         patterns = listed(file.at((*place, "hosts")))
         if unmatched := [host for host in added if not matches(patterns, host)]:
             changes.append(FileChange(place, "hosts", [*patterns, *unmatched]))

@@ -18,7 +18,7 @@ class Shortfall:
     datacenter: Datacenter
 
     @property
-    def struck(self) -> frozenset[str]:
+    def fault_targets(self) -> frozenset[str]:
         """The targets of all faults."""
         return frozenset(target for fault in self.run.faults for target in fault.targets)
 

@@ -166,7 +166,7 @@ def of_wiring(faults: Collection[FaultKind]) -> Reason | None:
     """Return the reason for hosts that are cut off, if a switch or an uplink has failed."""
     if all(kind.spec.mechanism is not FaultMechanism.UPLINK for kind in faults):
         return None
-    of_switch = any(kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH) for kind in faults)
+    of_switch = any(kind.spec.targets_only(PartyRole.PHYSICAL_SWITCH) for kind in faults)
     return Reason(Sort.SWITCH if of_switch else Sort.UPLINK, "")
 
 

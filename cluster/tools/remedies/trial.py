@@ -150,7 +150,7 @@ def _judge_redirected_run(
     datacenter = trial.candidate.loaded.datacenter
     judgement = after.verdict.judgement
     finding = _counterpart(_main_finding(before), after)
-    unaddressed = {*trial.unaddressed, *addressed.others_struck(after.run)}
+    unaddressed = {*trial.unaddressed, *addressed.others_affected(after.run)}
     if addressed.fails_only_for_others(after, datacenter):
         judgement = Judgement.PASS
         finding = replace(finding, value=None)

@@ -52,7 +52,7 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
     groups, alone = asked_by([finding for finding, _ in failed], datacenter)
     needed = alone.union(*(group.vms for group in groups))
     specs = [vm.spec for vm in datacenter.vms]
-    struck = frozenset(target for fault in run.faults for target in fault.targets)
+    fault_targets = frozenset(target for fault in run.faults for target in fault.targets)
     for finding, account in failed:
         for row in sorted(cause_rows(account), key=lambda row: -row.seconds):
             phase = row.phase
@@ -70,7 +70,7 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
                 needed=tuple(spec for spec in specs if spec.name in needed),
                 vms=tuple(spec for spec in specs if spec.name in vms),
                 gathered=gatherings.separable,
-                struck=struck,
+                fault_targets=fault_targets,
                 ordered_hosts=frozenset(order.host for order in run.orders if order.host),
                 is_of_rack=gatherings.are_in_racks,
                 allowed_s=_allowed_s(finding, account, row, run),
@@ -83,7 +83,7 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
             for of_wait in _reasons_of_wait(phase, need, run, datacenter):
                 for reason in parts.helpful_reasons(of_wait, phase.wait):
                     sized = _with_size_of_group(reason, phase, need)
-                    yield replace(sized, lost=sized.lost or struck), weakness
+                    yield replace(sized, lost=sized.lost or fault_targets), weakness
 
 
 def _reasons_of_wait(

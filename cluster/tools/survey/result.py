@@ -177,7 +177,7 @@ class WeakSpot:
 
 @dataclass(frozen=True, slots=True)
 class FailedHost:
-    """Host of a single failure, and the ``event`` that strikes it, such as ``dies``."""
+    """Host of a single failure, and the ``event`` that happens to it, such as ``dies``."""
 
     name: str
     cluster: str

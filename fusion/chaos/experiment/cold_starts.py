@@ -87,7 +87,7 @@ def hasty_give_up(account: OutageAccount | None, run: Run, site: Datacenter) -> 
 def array_returns_s(name: str, run: Run, site: Datacenter) -> float:
     """Return the instant of ``run`` from which an array answers again; infinite if it does not."""
     array = next((array for array in site.arrays if array.name == name), None)
-    faults = [fault for fault in run.faults if array and _strikes(fault, array, site)]
+    faults = [fault for fault in run.faults if array and _affects(fault, array, site)]
     if array is None or not faults or any(fault.to_the_end for fault in faults):
         return math.inf
     return max(fault.ended_s + (array.boot_s if _stops(fault) else 0.0) for fault in faults)
@@ -96,7 +96,7 @@ def array_returns_s(name: str, run: Run, site: Datacenter) -> float:
 def _instant_boots(arrays: Sequence[ArraySpec], run: Run, site: Datacenter) -> Iterator[str]:
     for array in arrays:
         ended = (fault for fault in run.faults if not fault.to_the_end and _stops(fault))
-        crashes = [fault for fault in ended if _strikes(fault, array, site)]
+        crashes = [fault for fault in ended if _affects(fault, array, site)]
         nodes = {target for fault in crashes for target in fault.targets}
         # A pair answers while one of its nodes boots.
         was_down = site.name in nodes or (nodes >= set(array.nodes) and bool(crashes))
@@ -187,7 +187,7 @@ def _stops(fault: ObservedFault) -> bool:
     return spec.kills_server or spec.extent is Extent.SITE
 
 
-def _strikes(fault: ObservedFault, array: ArraySpec, site: Datacenter) -> bool:
+def _affects(fault: ObservedFault, array: ArraySpec, site: Datacenter) -> bool:
     if spec_of(fault.kind).extent is Extent.SITE:
         return site.name in fault.targets
     return not {array.name, *array.nodes}.isdisjoint(fault.targets)

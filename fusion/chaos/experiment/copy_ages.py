@@ -170,5 +170,5 @@ def _stops_local_copies(fault: ObservedFault) -> bool:
     spec = spec_of(fault.kind)
     cuts_management = fault.kind == FaultKind.PARTITION and "management" in fault.planes
     return cuts_management or (
-        spec.stops_target and spec.strikes_only(PartyRole.HOST, PartyRole.VRM)
+        spec.stops_target and spec.targets_only(PartyRole.HOST, PartyRole.VRM)
     )

@@ -172,5 +172,5 @@ def _proves_no_alarm(condition: Condition, run: Run) -> bool:
     """Return whether ``run`` proves that no alarm was raised, so that the value is not just
     unknown.
     """
-    struck = any(fault.observed for fault in run.faults)
-    return condition.figure == "alarm_s" and "alarms" in run.outcomes and struck
+    has_effect = any(fault.observed for fault in run.faults)
+    return condition.figure == "alarm_s" and "alarms" in run.outcomes and has_effect

@@ -209,8 +209,8 @@ def _found(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) ->
         case When.CONTINUOUS:
             found = _throughout(hypothesis, run.looks)
         case When.ON_CHAOS:
-            struck = _during_faults(hypothesis.condition, run.looks, faults)
-            found = _throughout(hypothesis, struck)
+            during_faults = _during_faults(hypothesis.condition, run.looks, faults)
+            found = _throughout(hypothesis, during_faults)
     return replace(found, fails_at_end=fails_at_end and _covers_end(hypothesis, faults))
 
 

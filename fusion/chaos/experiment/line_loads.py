@@ -73,7 +73,7 @@ def why_copies_fall_behind(condition: Condition, run: Run) -> str:
 
 def stops_site_copies(fault: ObservedFault) -> bool:
     spec = spec_of(fault.kind)
-    return spec.cuts_site_line or (spec.stops_target and spec.strikes_only(*_COPYING))
+    return spec.cuts_site_line or (spec.stops_target and spec.targets_only(*_COPYING))
 
 
 def _ageing_during_faults(condition: Condition, run: Run) -> Iterator[str]:

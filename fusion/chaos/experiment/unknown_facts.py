@@ -30,7 +30,7 @@ _BEST_CASES = (UnknownKind.REPLICA_RULE, UnknownKind.CONTAINERS)
 def remarks_on_unknowns(evidence: Evidence, site: Datacenter, asked: Set[str]) -> Iterator[Remark]:
     """Yield a remark for each kind of fact that matters to the ``asked`` VMs."""
     unknowns = unknowns_in(replace(_scope(evidence, site), asked=asked or None), site)
-    if evidence.experiment.random_faults:  # these can strike any part
+    if evidence.experiment.random_faults:  # these can target any part
         unknowns += unknowns_of_failures(site)
     if not evidence.verdict.judgement.is_success:
         unknowns = [each for each in unknowns if each.kind not in _BEST_CASES]

@@ -64,7 +64,7 @@ class _Drawing:
         self._ring = _Ring(list(self._rack_of))
         self._arrays = [array.name for array in datacenter.arrays if not array.local]
         self._gateway = bool(datacenter.clients)
-        # A VM that is not started has no guest to strike.
+        # A VM that is not started has no guest to target.
         started = [planned.spec for planned in datacenter.vms if planned.at_launch]
         self._boot_s = {vm.name: vm.boot_s for vm in started}
         targets = {
@@ -84,12 +84,12 @@ class _Drawing:
         }
         switched = datacenter.network is not None
         kinds = [kind for kind in plan.kinds if switched or not kind.spec.needs_switch]
-        # Links are struck at their end at a host, the first role of these kinds.
-        struck = {kind: targets[kind.spec.targets[0]] for kind in kinds}
+        # Links are targeted at their end at a host, the first role of these kinds.
+        eligible = {kind: targets[kind.spec.targets[0]] for kind in kinds}
         for kind in kinds:
             if kind.spec.destroys_host_disks:
-                struck[kind] = list(datacenter.hosts_with_disks)
-        streams = [(kind, name) for kind in kinds for name in struck[kind]]
+                eligible[kind] = list(datacenter.hosts_with_disks)
+        streams = [(kind, name) for kind in kinds for name in eligible[kind]]
         self._array_links = ArrayLinks(datacenter.arrays)
         paired = (*(vrm_links.PARTIES if datacenter.standby_vrm else ()), *self._array_links.nodes)
         streams += [(kind, name) for kind in kinds if kind.spec.of_links for name in paired]
@@ -129,7 +129,7 @@ class _Drawing:
             yield Fault(kind, episode.at_s, episode.lasts_s, targets, parameters)
 
     def _episodes(self, kind: FaultKind, target: str, statistics: Recurrence) -> Iterator[_Episode]:
-        """Yield the times of all faults of ``kind`` that strike ``target``."""
+        """Yield the times of all faults of ``kind`` on ``target``."""
         rng = self._streams[kind, target]
         boot_s = self._boot_s[target] if kind.spec.targets == (PartyRole.VM,) else 0.0
         now_s = 0.0

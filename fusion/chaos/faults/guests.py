@@ -1,8 +1,8 @@
 """Faults of guests, which follow their VMs from host to host: one rule for every process that has
 guests.
 
-A fault strikes a VM on the host where its guest works, and waits while it does not work: through
-boots, pauses, hand-overs, failovers and the silence of a host. A crash or a hang strikes each VM
+A fault affects a VM on the host where its guest works, and waits while it does not work: through
+boots, pauses, hand-overs, failovers and the silence of a host. A crash or a hang acts on each VM
 once. A hang with a duration is a stun: it ends with its fault, on whichever host has the VM by
 then. Load, writing and sending last until the fault ends, on every host that gets the VM.
 """
@@ -49,12 +49,12 @@ class GuestControl(Protocol):
     def hog_memory(self, host: str, vm: int, rate_bytes_s: float) -> None: ...
 
 
-class StruckTargets(Protocol):
-    """Targets that each fault has struck, by its name, shared by all processes."""
+class AffectedTargets(Protocol):
+    """Targets that each fault has affected, by its name, shared by all processes."""
 
-    def struck(self, fault: str) -> Collection[str]: ...
+    def affected(self, fault: str) -> Collection[str]: ...
 
-    def strike(self, fault: str, target: str) -> None: ...
+    def mark_affected(self, fault: str, target: str) -> None: ...
 
 
 #: Lets a VM, by its number, send more bits per second, until set to 0.
@@ -67,7 +67,7 @@ class GuestFaults:
     def __init__(
         self,
         guests: GuestControl,
-        marks: StruckTargets,
+        marks: AffectedTargets,
         hog_network: NetworkLoad = lambda vm, rate_bps: None,
     ) -> None:
         """``hog_network`` is only needed with a distributed switch."""
@@ -80,7 +80,7 @@ class GuestFaults:
     def apply(self, active: Mapping[str, Fault]) -> list[str]:
         """Apply the ``active`` faults that affect guests of this process; return their names.
 
-        A crash or a hang counts once it has struck a guest.
+        A crash or a hang counts once it has affected a guest.
         """
         ours = {
             name: fault
@@ -95,7 +95,7 @@ class GuestFaults:
             return []
         places = self._places(self._loaded.union(*(fault.targets for fault in ours.values())))
         self._set_loads(ours.values(), places)
-        return [name for name, fault in ours.items() if self._strike_guests(name, fault, places)]
+        return [name for name, fault in ours.items() if self._affect_guests(name, fault, places)]
 
     def _end_stuns(self, faults: Iterable[Fault]) -> None:
         """Let the stunned guests continue that none of the active ``faults`` stuns."""
@@ -141,25 +141,25 @@ class GuestFaults:
             if place in here and rate_bps != before.get(place, 0.0):
                 self._hog_network(place[1], rate_bps)
 
-    def _strike_guests(
+    def _affect_guests(
         self, name: str, fault: Fault, places: Mapping[str, dict[Place, bool]]
     ) -> bool:
         """Record the guests that work under ``fault``, and let them crash or hang if that is the
         fault. Return whether the fault affects this process.
         """
-        struck, affected = self._marks.struck(name), False
+        affected, is_acting = self._marks.affected(name), False
         for vm in fault.targets:
             here: Collection[Place] = places.get(vm, {})
             working = [place for place in here if places[vm][place]]
-            if vm in struck:
-                affected |= bool(here)
+            if vm in affected:
+                is_acting |= bool(here)
                 continue
             if fault.kind.spec.breaks_guest:
                 here = working = [place for place in working if self._break(fault, place)]
-            affected |= bool(here)
+            is_acting |= bool(here)
             if working:
-                self._marks.strike(name, vm)
-        return affected
+                self._marks.mark_affected(name, vm)
+        return is_acting
 
     def _break(self, fault: Fault, place: Place) -> bool:
         try:

@@ -1,7 +1,7 @@
 """The table of the kinds of faults that the emulator can inject into a datacenter.
 
-A fault *strikes* its *targets*, and lasts until it is *healed*. Targets are *parties*, such as
-hosts, VMs, storage arrays or the VRM, which is the management server. Users name faults in
+A fault is *injected* into its *targets*, and lasts until it is *healed*. Targets are *parties*,
+such as hosts, VMs, storage arrays or the VRM, which is the management server. Users name faults in
 experiments and commands. They can also give a *plan* in the datacenter file: statistics from which
 a simulation draws random faults.
 
@@ -49,7 +49,7 @@ from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 
 
 class PartyRole(StrEnum):
-    """Kinds of parties that a fault can strike, and of groups about which operators ask."""
+    """Kinds of parties that a fault can target, and of groups about which operators ask."""
 
     HOST = "host"
     ARRAY = "array"  # storage array
@@ -63,7 +63,7 @@ class PartyRole(StrEnum):
     VRM_NODE = "vrm_node"  # the active or the standby node of a VRM that has both
     ARRAY_NODE = "array_node"  # the same for an array
     SITE = "site"  # a whole datacenter
-    SITE_GROUP = "site_group"  # VMs that are replicated to a second site; no fault strikes it
+    SITE_GROUP = "site_group"  # VMs that are replicated to a second site; no fault targets it
 
 
 #: Roles of the parties that can be an end of a network link.
@@ -149,11 +149,11 @@ class FaultSpec:
     targets: tuple[PartyRole, ...] = (PartyRole.HOST,)
     #: What else stops with the targets.
     extent: Extent = Extent.TARGET
-    #: Whether it lasts until it is healed. Otherwise it strikes once, like a reboot.
+    #: Whether it lasts until it is healed. Otherwise it acts once, like a reboot.
     has_duration: bool = True
     #: Whether users may give it a duration nevertheless. It counts only without ``has_duration``.
     can_be_timed: bool = False
-    #: Whether the target stops. Until it is back, an experiment can strike only its links and its
+    #: Whether the target stops. Until it is back, an experiment can target only its links and its
     #: disks.
     stops_target: bool = False
     #: Whether another fault may stop the target meanwhile. This fault then goes on afterwards.
@@ -175,7 +175,7 @@ class FaultSpec:
     needs_switch: bool = False
     #: Whether a plan may have it. The next three fields count only then.
     in_plans: bool = True
-    #: Whether a plan can let a share of these faults strike whole racks. Faults of links always
+    #: Whether a plan can let a share of these faults target whole racks. Faults of links always
     #: can.
     by_rack: bool = False
     #: Fields of ``parameters`` that a plan may set; None for all.
@@ -194,13 +194,13 @@ class FaultSpec:
     #: Short texts for the console.
     words: ConsoleWords
 
-    def strikes_only(self, *roles: PartyRole) -> bool:
+    def targets_only(self, *roles: PartyRole) -> bool:
         """Return whether its targets all have one role, and that is among ``roles``."""
         return len(self.targets) == 1 and self.targets[0] in roles
 
     def causes(self, mode: FailureMode, role: PartyRole) -> bool:
         """Return whether its targets all have ``role``, and fail in ``mode``."""
-        return self.mode is mode and self.strikes_only(role)
+        return self.mode is mode and self.targets_only(role)
 
     @property
     def only_target(self) -> PartyRole | None:
@@ -211,7 +211,7 @@ class FaultSpec:
         """
         if self.extent is Extent.SITE:
             return PartyRole.SITE
-        if self.strikes_only(PartyRole.VRM, PartyRole.GATEWAY):
+        if self.targets_only(PartyRole.VRM, PartyRole.GATEWAY):
             return self.targets[0]
         return None
 
@@ -231,12 +231,12 @@ class FaultSpec:
 
     @property
     def of_links(self) -> bool:
-        """Whether it strikes the links between its targets and their peers."""
+        """Whether it affects the links between its targets and their peers."""
         return self.mechanism is FaultMechanism.LINK
 
     @property
     def of_links_or_uplinks(self) -> bool:
-        """Whether it strikes links, or the network cards and physical switches that carry them."""
+        """Whether it affects links, or the network cards and physical switches that carry them."""
         return self.mechanism in (FaultMechanism.LINK, FaultMechanism.UPLINK)
 
     @property
@@ -246,7 +246,7 @@ class FaultSpec:
 
     @property
     def cuts_site_line(self) -> bool:
-        """Whether it strikes the line between two sites, and not the site that it names."""
+        """Whether it affects the line between two sites, and not the site that it names."""
         return self.causes(FailureMode.DISCONNECTION, PartyRole.SITE)
 
     @property
@@ -272,13 +272,13 @@ class FaultSpec:
 
     @property
     def breaks_guest(self) -> bool:
-        """Whether it strikes each of its VMs once, and stops the work of the guest."""
+        """Whether it acts once on each of its VMs, and stops the work of the guest."""
         return self.mechanism is FaultMechanism.GUEST and self.stops_vms
 
     @property
     def stops_array(self) -> bool:
         """Whether it stops a storage array as a whole, and not just one of its nodes."""
-        return self.stops_target and self.strikes_only(PartyRole.ARRAY)
+        return self.stops_target and self.targets_only(PartyRole.ARRAY)
 
     @property
     def destroys_host_disks(self) -> bool:
@@ -288,7 +288,7 @@ class FaultSpec:
     @property
     def destroys_node_disk(self) -> bool:
         """Whether a node of a VRM or an array loses its disk, unless that is the only full copy."""
-        of_nodes = self.strikes_only(PartyRole.VRM_NODE, PartyRole.ARRAY_NODE)
+        of_nodes = self.targets_only(PartyRole.VRM_NODE, PartyRole.ARRAY_NODE)
         return of_nodes and self.mode is FailureMode.MACHINE_LOSS
 
 

@@ -24,23 +24,23 @@ _REASONS = {
 }
 
 
-def can_strike_management(kind: FaultKind) -> bool:
+def can_affect_management(kind: FaultKind) -> bool:
     """Return whether faults of ``kind`` take management down in some datacenters."""
     return PartyRole.VRM in kind.spec.targets and kind.spec.mode in _REASONS
 
 
 def why_down(fault: Fault) -> str:
-    """Return a clause on why management is down under a fault that strikes it."""
+    """Return a clause on why management is down under a fault that affects it."""
     return _REASONS[fault.kind.spec.mode]
 
 
-def strikes_management(fault: Fault, datacenter: Datacenter) -> bool:
+def affects_management(fault: Fault, datacenter: Datacenter) -> bool:
     """Return whether ``fault`` takes management down, and does nothing else.
 
     A partition does so if it separates the VRM alone from all hosts, in either direction: a call
-    needs both. With a standby, crashes and hangs strike the active node, and the other takes over.
+    needs both. With a standby, crashes and hangs affect the active node, and the other takes over.
     """
-    if datacenter.manager.needed_for_ha or not can_strike_management(fault.kind):
+    if datacenter.manager.needed_for_ha or not can_affect_management(fault.kind):
         return False
     cut = fault.parameters
     if not isinstance(cut, LinkCut):
@@ -53,7 +53,7 @@ def strikes_management(fault: Fault, datacenter: Datacenter) -> bool:
 
 
 def spares_node(fault: Fault, node: str) -> bool:
-    """Return whether a fault that strikes management leaves it up while ``node`` is active."""
+    """Return whether a fault that affects management leaves it up while ``node`` is active."""
     cut = fault.parameters
     return isinstance(cut, LinkCut) and {_VRM, node}.isdisjoint((*fault.targets, *cut.peers))
 

@@ -45,9 +45,10 @@ class Recurrence:
     """Statistics of one kind of fault. Each target fails independently: a fault begins ``after``
     some time, ``lasts`` some time, and then the time until the next one begins.
 
-    With probability ``rack_share`` the whole rack of the host is struck. Faults of links strike one
-    of the ends of ``between``, drawn each time; with probability ``one_way_share`` they affect one
-    direction only, either with equal probability. The sign of a clock's offset is drawn as well.
+    With probability ``rack_share`` the whole rack of the host is affected. Faults of links affect
+    one of the ends of ``between``, drawn each time; with probability ``one_way_share`` they affect
+    one direction only, either with equal probability. The sign of a clock's offset is drawn as
+    well.
     """
 
     after: Duration

@@ -62,7 +62,7 @@ def link_state(
     switches_down: dict[str, None] = {}
     delays_s: dict[str, float] = {}
     for fault, after_s in faults:
-        if fault.kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH):
+        if fault.kind.spec.targets_only(PartyRole.PHYSICAL_SWITCH):
             switches_down.update(dict.fromkeys(fault.targets))
         elif isinstance(fault.parameters, LateActivation):
             for host in fault.targets:
@@ -83,11 +83,11 @@ def link_state(
     )
 
 
-def struck_hosts(fault: Fault, uplinks: Mapping[str, Uplink]) -> frozenset[str]:
-    """Return the hosts that ``fault`` strikes; for a physical switch all that have uplinks."""
-    if fault.kind.spec.strikes_only(PartyRole.HOST):
+def affected_hosts(fault: Fault, uplinks: Mapping[str, Uplink]) -> frozenset[str]:
+    """Return the hosts that ``fault`` affects; for a physical switch all that have uplinks."""
+    if fault.kind.spec.targets_only(PartyRole.HOST):
         return frozenset(fault.targets)
-    if fault.kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH):
+    if fault.kind.spec.targets_only(PartyRole.PHYSICAL_SWITCH):
         return frozenset(uplink.host for uplink in uplinks.values())
     return frozenset(uplinks[target].host for target in fault.targets if target in uplinks)
 

@@ -55,7 +55,7 @@ class _Effect(NamedTuple):
     peers: frozenset[str]
     links: LinkFault
 
-    def strikes(self, source: str, target: str) -> bool:
+    def affects(self, source: str, target: str) -> bool:
         direction = self.links.direction
         if direction is not Direction.IN and source in self.targets and target in self.peers:
             return True
@@ -95,7 +95,7 @@ class Lanes:
         if target in self.same_process(source):
             return lane
         for effect in self._effects:
-            if effect.strikes(source, target):
+            if effect.affects(source, target):
                 lane = _with(lane, effect.links)
         return lane
 

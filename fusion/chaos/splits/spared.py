@@ -1,4 +1,4 @@
-"""Links that a fault spares, and hosts that it strikes, although its words suggest otherwise."""
+"""Links that a fault spares, and hosts that it affects, although its words suggest otherwise."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def spared_links(fault: Fault, datacenter: Datacenter) -> str:
 
 
 def further_hosts(fault: Fault, datacenter: Datacenter) -> tuple[str, ...]:
-    """Return the hosts that ``fault`` strikes only because they share a process with its own."""
+    """Return the hosts that ``fault`` affects only because they share a process with its own."""
     if isinstance(fault.parameters, LinkFault):
         ends = [fault.targets]
         if not is_towards_all(fault, datacenter):
@@ -52,7 +52,7 @@ def further_hosts(fault: Fault, datacenter: Datacenter) -> tuple[str, ...]:
     return tuple(sorted({host for name in named for host in sharing.get(name, ())} - named))
 
 
-def also_struck(fault: Fault, datacenter: Datacenter) -> str:
+def also_affected(fault: Fault, datacenter: Datacenter) -> str:
     """Return a clause on the ``further_hosts`` of ``fault``; empty without any."""
     hosts = further_hosts(fault, datacenter)
     return f"it also affects {some_of(hosts)}, {SHARED_PROCESS}" if hosts else ""
@@ -122,17 +122,17 @@ def _to_stretched_arrays(fault: Fault, links: LinkFault, datacenter: Datacenter)
 def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]:
     """Yield a clause if a switch fails, or all cards of a host, and some planes use no card."""
     shares = Reachability.predicted(datacenter, [fault]).uplinks.shares
-    of_switch = fault.kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH)
+    of_switch = fault.kind.spec.targets_only(PartyRole.PHYSICAL_SWITCH)
     if not shares and not of_switch:
         return
-    struck = [
+    affected = [
         host
         for host in datacenter.hosts
         if of_switch or all(shares.get(Uplink(host.name, nic.name)) == 0 for nic in host.nics)
     ]
     has_remote_disks = any(not array.local for array in datacenter.arrays)
     needed = (MANAGEMENT, STORAGE) if has_remote_disks else (MANAGEMENT,)
-    carried = [{plane for nic in host.nics for plane in nic.planes} for host in struck]
+    carried = [{plane for nic in host.nics for plane in nic.planes} for host in affected]
     if spared := [plane for plane in needed if any(plane not in planes for planes in carried)]:
         yield (
             f"{' and '.join(spared)} traffic continues because no NIC carries it (to include "

@@ -101,8 +101,8 @@ class NetworkFaults:
         return near or [fault for fault in faults if self._needs_other_hosts(vm, fault)]
 
     def _needs_other_hosts(self, vm: str, fault: InjectedFault) -> bool:
-        strikes_storage = not fault.planes or "storage" in fault.planes
-        return vm in self._with_partners or (strikes_storage and vm in self._on_pools)
+        affects_storage = not fault.planes or "storage" in fault.planes
+        return vm in self._with_partners or (affects_storage and vm in self._on_pools)
 
 
 def _parts_from_vrm(fault: InjectedFault, host: str) -> bool:

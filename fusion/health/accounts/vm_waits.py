@@ -253,7 +253,7 @@ class VmWaits:
         return found
 
     def _of_network(self, silence: Silence, outages: Sequence[GuestOutage]) -> Iterator[Wait]:
-        """Yield the faults of the network that fit the time of ``silence``, or strike its host."""
+        """Yield the faults of the network that fit the time of ``silence``, or affect its host."""
         slack_s = self._facts.slack_s
         names = {silence.vm, *(outage.steps[-1].host for outage in outages[-1:])}
         fitting = []

@@ -25,10 +25,10 @@ class Marks:
     def __init__(self) -> None:
         self.all: set[tuple[str, str]] = set()
 
-    def struck(self, fault: str) -> frozenset[str]:
+    def affected(self, fault: str) -> frozenset[str]:
         return frozenset(vm for name, vm in self.all if name == fault)
 
-    def strike(self, fault: str, target: str) -> None:
+    def mark_affected(self, fault: str, target: str) -> None:
         self.all.add((fault, target))
 
 

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from cluster.live.guest_record.folder import read_record
-from cluster.live.guest_record.journal import JOURNALS, note_strike
+from cluster.live.guest_record.journal import JOURNALS, note_injection
 from cluster.live.guest_record.writer import JournalWriter
 from cluster.live.network import guest_journals
 from cluster.live.run import process_table
@@ -55,7 +55,7 @@ def test_a_process_finds_that_it_has_hung(host, now_s, expected):
 
 
 def test_a_fault_dates_a_short_hang(host):
-    note_strike(host.run, process_table.myself("h1"), DownCause.HOST_HANG, 10.1)
+    note_injection(host.run, process_table.myself("h1"), DownCause.HOST_HANG, 10.1)
     assert host.outages() == [("host-hang", 10.1, math.inf)]
     host.live_at(10.3)
     host.live_at(10.4)

@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, FaultSpec, PartyRole, spec_of
-from fusion.chaos.faults.management import can_strike_management
+from fusion.chaos.faults.management import can_affect_management
 from fusion.programs.not_applied import EFFECTS_OF_FAULTS
 
 MODES = {
@@ -70,7 +70,7 @@ def test_three_kinds_stop_more_hosts_than_their_targets() -> None:
 
 
 def test_a_fault_of_links_does_not_strike_only_one_of_its_roles() -> None:
-    of_arrays = kinds_where(lambda spec: spec.strikes_only(PartyRole.ARRAY, PartyRole.DATASTORE))
+    of_arrays = kinds_where(lambda spec: spec.targets_only(PartyRole.ARRAY, PartyRole.DATASTORE))
     assert of_arrays == {"array_crash", "array_hang", "full_datastore"}
 
 
@@ -79,7 +79,7 @@ def test_a_fault_causes_its_mode_only_for_its_role() -> None:
 
 
 def test_only_a_stopped_or_isolated_vrm_can_take_management_down() -> None:
-    assert set(filter(can_strike_management, FaultKind)) == {"vrm_crash", "vrm_hang", "partition"}
+    assert set(filter(can_affect_management, FaultKind)) == {"vrm_crash", "vrm_hang", "partition"}
 
 
 def test_each_kind_that_programs_do_not_notice_has_a_clause_for_reports() -> None:
@@ -94,5 +94,5 @@ def test_a_kind_of_another_version_has_no_traits() -> None:
     spec = spec_of("flood")
     assert spec.mode is FailureMode.UNKNOWN
     assert spec.extent is Extent.TARGET
-    assert not spec.strikes_only(*PartyRole)
+    assert not spec.targets_only(*PartyRole)
     assert not any(getattr(spec, trait) for trait in (*TRAITS, "stops_vms", "stops_target"))

@@ -6,7 +6,7 @@ import pytest
 
 from cluster.files.datacenter import load
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.management import strikes_management
+from fusion.chaos.faults.management import affects_management
 from fusion.chaos.faults.parameters import Direction, LinkCut
 from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Manager
@@ -31,12 +31,12 @@ HOSTS, VRM = tuple(host.name for host in NEEDED.hosts), ("vrm",)
 )
 def test_only_a_partition_of_the_vrm_alone_from_all_hosts_is_one(targets, cut, strikes):
     fault = Fault(FaultKind.PARTITION, 0.0, 1.0, targets, cut)
-    assert strikes_management(fault, AUTONOMOUS) == strikes
-    assert not strikes_management(fault, NEEDED)
+    assert affects_management(fault, AUTONOMOUS) == strikes
+    assert not affects_management(fault, NEEDED)
 
 
 @pytest.mark.parametrize("kind", [FaultKind.VRM_CRASH, FaultKind.VRM_HANG])
 def test_crashes_and_hangs_are_unless_ha_needs_the_vrm_or_a_standby_takes_over(kind):
     cases = AUTONOMOUS, NEEDED, replace(AUTONOMOUS, standby_vrm=True)
     fault = Fault(kind, 0.0, 1.0, VRM)
-    assert [strikes_management(fault, each) for each in cases] == [True, False, False]
+    assert [affects_management(fault, each) for each in cases] == [True, False, False]

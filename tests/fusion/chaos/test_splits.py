@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.chaos.faults.management import spares_node, strikes_management
+from fusion.chaos.faults.management import affects_management, spares_node
 from fusion.chaos.faults.reach import RunningVm, reach, taken_from_pools
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.chaos.splits.lanes import Lane, Lanes
@@ -174,7 +174,7 @@ def test_only_a_fault_towards_all_others_reaches_an_added_host(sides, is_cut):
 def test_the_nodes_on_which_a_cut_only_takes_management_down(sides, nodes):
     fault = fault_of(PAIRS, between(sides))
     struck = [node for node in ("vrm-1", "vrm-2") if not spares_node(fault, node)]
-    assert (struck if strikes_management(fault, PAIRS) else []) == nodes
+    assert (struck if affects_management(fault, PAIRS) else []) == nodes
 
 
 @pytest.mark.parametrize(("pair", "plane"), [("san-1", "storage"), ("vrm", "management")])

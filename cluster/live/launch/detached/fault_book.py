@@ -78,9 +78,9 @@ class FaultBook:
         healed = entities_of(self._records.marks(), Mark.HEALED)
         for written in (each for each in self._faults if each.name in healed):
             if until_s := [float(each) for each in healed[written.name] if each]:
-                struck = self._records.struck(written.name)
+                affected = self._records.affected(written.name)
                 try:
-                    self._healed.keep(written.name, written.fault, min(until_s), struck)
+                    self._healed.keep(written.name, written.fault, min(until_s), affected)
                 except OSError as error:  # a full disk must not keep a fault active
                     log.error(
                         "a fault will be missing from replays",

@@ -32,7 +32,7 @@ class PortMistakes:
         }
         core.hooks.port_in_effect.answer_with(self._altered)
 
-    def strikes(self, vm: str) -> bool:
+    def affects(self, vm: str) -> bool:
         """Return whether there is a VM of that name with a mistake that its host has received."""
         found = self._core.inventory.vm_named(vm)
         return vm in self.by_vm and found is not None and not self._ports.is_unsent(found)

@@ -79,12 +79,14 @@ class GroupStart:
     ) -> list[StartFailure]:
         """Start VMs again once they are known to be off; return the failures that are final."""
         attempts = 1
-        while struck := [it for it in failures if it.interrupted]:
-            self.core.tasks.set_wait_reason(task, f"VM {struck[0].vm.name}: {struck[0].reason}")
+        while interrupted := [it for it in failures if it.interrupted]:
+            self.core.tasks.set_wait_reason(
+                task, f"VM {interrupted[0].vm.name}: {interrupted[0].reason}"
+            )
             await self.core.clock.sleep(back_off_s(attempts))
             self.core.tasks.set_wait_reason(task, "")
             failures = [it for it in failures if not it.interrupted]
-            vms = [it.vm for it in struck if not it.vm.deleted]
+            vms = [it.vm for it in interrupted if not it.vm.deleted]
             with self.core.store.transaction():
                 operations = self._begin(task, vms, failures)
             if operations:

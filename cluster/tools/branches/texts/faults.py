@@ -76,9 +76,9 @@ def faults_of(kind: FaultKind, words: Sequence[str], scene: Scene) -> Sequence[F
     """
     same = [fault for fault in scene.faults if fault.kind is kind]
     if words:
-        struck = {target for fault in same for target in fault.targets}  # also added hosts
+        targeted = {target for fault in same for target in fault.targets}  # also added hosts
         targets = set(
-            words if struck.issuperset(words) else scene.matches(words, kind.spec.targets)
+            words if targeted.issuperset(words) else scene.matches(words, kind.spec.targets)
         )
         same = [fault for fault in same if targets.intersection(fault.targets)]
     if same:

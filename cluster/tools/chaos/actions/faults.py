@@ -110,7 +110,7 @@ class _Episode:
     handle: str = ""
     ended_s: float | None = None
     health: Health | None = None
-    struck: set[str] = field(default_factory=set)
+    affected: set[str] = field(default_factory=set)
     unhealed: str = ""
     ended_early: bool = False
     vms: tuple[str, ...] = ()
@@ -124,18 +124,18 @@ class _Episode:
     @property
     def missed(self) -> tuple[str, ...]:
         """The targets at which no effect was ever measured."""
-        return tuple(target for target in self.targets if target not in self.struck)
+        return tuple(target for target in self.targets if target not in self.affected)
 
     @property
     def unseen(self) -> str:
         """The reason why no effect was measured at some targets; empty if there was one at all."""
-        complete = self.struck and not self.missed
+        complete = self.affected and not self.missed
         return "" if complete or self.health is None else self.health.detail
 
     @property
     def passed(self) -> bool:
-        """Return whether a fault without a duration struck all its targets. One of VMs waits until
-        their guests work.
+        """Return whether a fault without a duration affected all its targets. One of VMs waits
+        until their guests work.
         """
         kind = self.planned.kind
         awaits_guests = kind.spec.mechanism is FaultMechanism.GUEST and self.missed
@@ -162,7 +162,7 @@ class RunFaults:
         self._episodes: dict[str, _Episode] = {}
 
     @property
-    def any_struck(self) -> bool:
+    def has_started_any(self) -> bool:
         return bool(self._episodes)
 
     async def start(
@@ -232,7 +232,7 @@ class RunFaults:
         await asyncio.gather(*(self.heal(each.planned, now_s) for each in under_way))
 
     async def examine(self, now_s: Elapsed) -> None:
-        """Update the effects of active faults, and end those that have struck all their targets."""
+        """Update the effects of active faults, and end one-shot faults that are complete."""
         for episode in list(self._episodes.values()):
             if episode.handle:
                 await self._examine(episode)
@@ -247,7 +247,7 @@ class RunFaults:
             if episode.handle and episode.health is not None
         }
 
-    def struck(self, end_s: float) -> tuple[ObservedFault, ...]:
+    def observed(self, end_s: float) -> tuple[ObservedFault, ...]:
         """Return the faults of a run that ended at ``end_s``, in the order of their beginning."""
         datacenter = self._present()
         shows_s = {name: _shows_after_s(each, datacenter) for name, each in self._episodes.items()}
@@ -259,7 +259,7 @@ class RunFaults:
                 peers=each.peers,
                 began_s=each.began_s,
                 ended_s=end_s if each.ended_s is None else each.ended_s,
-                observed=bool(each.struck),
+                observed=bool(each.affected),
                 unhealed=each.unhealed,
                 ended_early=each.ended_early,
                 vms=each.vms,
@@ -273,7 +273,7 @@ class RunFaults:
                 why_empty=each.why_empty,
                 spared_links=each.spared_links,
                 further_hosts=further_hosts(each.fault, datacenter)
-                if each.fault and each.struck
+                if each.fault and each.affected
                 else (),
             )
             for name, each in self._episodes.items()
@@ -287,7 +287,7 @@ class RunFaults:
         except FusionError as failure:
             episode.health = Health(False, str(failure))
         if episode.health.acting:
-            episode.struck.update(set(episode.targets) - set(episode.health.missed))
+            episode.affected.update(set(episode.targets) - set(episode.health.missed))
 
     async def _note_programs(self, episode: _Episode) -> None:
         """Record the real programs that the fault should have affected, and cannot."""

@@ -33,13 +33,13 @@ async def find_current_host(
     if recorded not in hosts:
         return recorded  # of another site
     # A primary that is cut off runs on for a while, although its standby has taken over.
-    if not _is_struck(vm, recorded, earlier) and await _epoch(network, recorded, vm) >= 0:
+    if not _is_affected(vm, recorded, earlier) and await _epoch(network, recorded, vm) >= 0:
         return recorded
     epochs = await asyncio.gather(*(_epoch(network, host, vm) for host in hosts))
     return max([recorded, *hosts], key=dict(zip(hosts, epochs, strict=True)).__getitem__)
 
 
-def _is_struck(vm: str, host: str, faults: Iterable[ObservedFault]) -> bool:
+def _is_affected(vm: str, host: str, faults: Iterable[ObservedFault]) -> bool:
     """Return whether one of ``faults`` has hit ``vm``, its ``host``, or a link that it needs."""
     return any(
         vm in it.vms or vm in it.targets or (host in it.peers and {*it.targets} - _NOT_NEEDED)
@@ -74,12 +74,12 @@ class ActiveMembers:
 
     def hosts(self, earlier: Sequence[ObservedFault]) -> dict[str, str]:
         """Return the host of the active member of each guest cluster. Without the VRM, it is
-        unknown once an ``earlier`` fault has struck that member.
+        unknown once an ``earlier`` fault has affected that member.
         """
         return {
             cluster: host
             for cluster, (vm, host) in self._active.items()
-            if self._is_current or not _is_struck(vm, host, earlier)
+            if self._is_current or not _is_affected(vm, host, earlier)
         }
 
     async def refresh(self) -> None:

@@ -40,9 +40,9 @@ def common_target(first: PlannedFault, second: PlannedFault, parties: Parties) -
         certain_matches(first, first.targets, parties),
         certain_matches(second, second.targets, parties),
     )
-    if first.kind.spec.strikes_only(PartyRole.DATASTORE) and first.at_s >= second.at_s:
+    if first.kind.spec.targets_only(PartyRole.DATASTORE) and first.at_s >= second.at_s:
         return _out_of_reach(ours, second.kind, theirs, parties)
-    if second.kind.spec.strikes_only(PartyRole.DATASTORE) and second.at_s >= first.at_s:
+    if second.kind.spec.targets_only(PartyRole.DATASTORE) and second.at_s >= first.at_s:
         return _out_of_reach(theirs, first.kind, ours, parties)
     if not _of_links(first) and not _of_links(second):
         if not _exclude_each_other(first, second):
@@ -62,14 +62,14 @@ def common_target(first: PlannedFault, second: PlannedFault, parties: Parties) -
 
 
 def _out_of_reach(
-    datastores: Sequence[str], kind: FaultKind, struck: Sequence[str], parties: Parties
+    datastores: Sequence[str], kind: FaultKind, targets: Sequence[str], parties: Parties
 ) -> str:
-    """Return one of ``datastores`` on an array that ``kind`` has struck, empty if there is none: it
-    cannot be filled then. One that was filled before is filled again when the array comes up.
+    """Return one of ``datastores`` on an array that ``kind`` has affected, empty if there is none:
+    it cannot be filled then. One that was filled before is filled again when the array comes up.
     """
     if kind.spec.targets != (PartyRole.ARRAY,):
         return ""
-    return next((name for name in datastores if parties.array_of.get(name) in struck), "")
+    return next((name for name in datastores if parties.array_of.get(name) in targets), "")
 
 
 def _too_many(first: PlannedFault, second: PlannedFault, parties: Parties) -> str:

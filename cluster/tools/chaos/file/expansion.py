@@ -242,7 +242,7 @@ def _fault(
 
 
 def _targets(kind: FaultKind, entry: SelectorEntry | None) -> Selector | None:
-    """Return the selector of ``entry``. Without one, it is the only party that ``kind`` can strike,
+    """Return the selector of ``entry``. Without one, it is the only party that ``kind`` can target,
     if there is just one.
     """
     if entry is not None:

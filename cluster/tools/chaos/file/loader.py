@@ -172,11 +172,11 @@ def _has_link_faults(experiment: Experiment, datacenter: Datacenter) -> bool:
 
 
 def _needs_own_links(experiment: Experiment) -> bool:
-    """Return whether faults strike whole processes, and none of them is meant to."""
+    """Return whether faults affect whole processes, and none of them is meant to."""
     specs = [fault.kind.spec for fault in experiment.faults]
-    strikes_processes = any(it.of_links_or_uplinks or it.extent is Extent.PROCESS for it in specs)
+    targets_processes = any(it.of_links_or_uplinks or it.extent is Extent.PROCESS for it in specs)
     takes_machine = any(spec.extent is Extent.MACHINE for spec in specs)
-    return (strikes_processes or experiment.random_faults) and not takes_machine
+    return (targets_processes or experiment.random_faults) and not takes_machine
 
 
 def _datacenter(file: ExperimentFile, source: str, datasets: Path | None) -> Datacenter:

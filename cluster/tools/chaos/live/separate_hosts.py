@@ -1,4 +1,4 @@
-"""Hosts that need a process of their own, so that the faults of an experiment strike no others."""
+"""Hosts that need a process of their own, so that the faults of an experiment affect no others."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from fusion.spec import Datacenter
 
 
 def separate_hosts(loaded: Loaded) -> list[str]:
-    """Return each host whose process or links a fault may strike, if packing is automatic."""
+    """Return each host whose process or links a fault may affect, if packing is automatic."""
     datacenter = loaded.datacenter
     if not datacenter.packs_automatically:
         return []
     parties = Parties.of(datacenter)
-    struck = {name for aim in expected_targets(loaded) for name in _ends(aim, datacenter, parties)}
-    return [host.name for host in datacenter.hosts if host.name in struck]
+    at_risk = {name for aim in expected_targets(loaded) for name in _ends(aim, datacenter, parties)}
+    return [host.name for host in datacenter.hosts if host.name in at_risk]
 
 
 def _ends(aim: ExpectedTargets, datacenter: Datacenter, parties: Parties) -> set[str]:
     fault = aim.fault
     spec = fault.kind.spec
-    if spec.strikes_only(PartyRole.PHYSICAL_SWITCH):
+    if spec.targets_only(PartyRole.PHYSICAL_SWITCH):
         return set(parties.host_of.values())
     if not (spec.of_links_or_uplinks or spec.extent is Extent.PROCESS):
         return set()  # a host in a shared process dies alone

@@ -2,7 +2,7 @@
 
 The observer polls two parties over gRPC. The *VRM*, the management server, has the states of hosts
 and VMs, and records of events. The *gateway* runs the emulated clients, and logs each of their
-requests as an *attempt*. Faults can strike both, so a measurement never fails: the *gauges*, the
+requests as an *attempt*. Faults can affect both, so a measurement never fails: the *gauges*, the
 measured values, of a party that does not answer in time are missing. The run calls:
 
 1. ``begin``, which finds the positions in all logs and the instant 0 on each clock.

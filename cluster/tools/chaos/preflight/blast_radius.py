@@ -1,4 +1,4 @@
-"""Blast radius: the entities that faults can strike by the plan, and those that were affected."""
+"""Blast radius: the entities that faults can affect by the plan, and those that were affected."""
 
 from __future__ import annotations
 

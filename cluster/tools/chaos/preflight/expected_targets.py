@@ -12,7 +12,7 @@ from fusion.chaos.experiment.selection import Parties, candidates, select, size_
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.splits.spared import also_struck, spared_links
+from fusion.chaos.splits.spared import also_affected, spared_links
 from fusion.errors import NotFound
 from fusion.spec import Datacenter
 
@@ -69,7 +69,7 @@ def expected_spared_links(aim: ExpectedTargets, loaded: Loaded) -> str:
 
 def expected_further_hosts(aim: ExpectedTargets, loaded: Loaded) -> str:
     """Return a clause on the hosts that share a process with targets that are known."""
-    return also_struck(*_expected_fault(aim, loaded)) if aim.targets else ""
+    return also_affected(*_expected_fault(aim, loaded)) if aim.targets else ""
 
 
 def _expected_fault(aim: ExpectedTargets, loaded: Loaded) -> tuple[Fault, Datacenter]:

@@ -20,7 +20,7 @@ def blast_radius(blast: BlastRadius) -> Markup:
     beyond = [name for name in blast.actual if name not in carried | planned]
     return element(
         "div",
-        _part("Affected as planned", "struck", both),
+        _part("Affected as planned", "affected", both),
         _part("Affected through their hosts", "carried", with_hosts) if with_hosts else None,
         _part("At risk, but not affected", "spared", spared),
         _part("Affected unexpectedly", "beyond", beyond),

@@ -79,7 +79,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
     hosts = host_states(run)
     troubled = _troubled(hosts)
     vms = vm_accounts(run)
-    struck = [(fault.began_s, _until(fault.ended_s, axis)) for fault in shown_faults(run)]
+    fault_periods = [(fault.began_s, _until(fault.ended_s, axis)) for fault in shown_faults(run)]
     ended_s = run.looks[-1].at_s if run.aborted and run.looks else None
     groups = [
         group(
@@ -137,7 +137,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
     ]
     return element(
         "div",
-        background(axis, union_of(struck), ended_s),
+        background(axis, union_of(fault_periods), ended_s),
         lane("Time since the first sample", scale(axis), "scale"),
         groups,
         class_="timeline",

@@ -1,4 +1,4 @@
-"""Runs of one experiment whose faults strike different targets, from a single launch.
+"""Runs of one experiment whose faults have different targets, from a single launch.
 
 Each run takes place in a copy of the process that holds the settled datacenter. Where no copy is
 possible, each run has its own launch, with the same result.

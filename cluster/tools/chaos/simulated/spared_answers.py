@@ -57,4 +57,4 @@ def shows_its_victims(fault: Fault, datacenter: Datacenter) -> bool:
         hosts = {host.name for host in datacenter.all_hosts}
         return spec.cuts_links and hosts.issuperset(fault.targets)
     stops = spec.mode in (FailureMode.POWER_LOSS, FailureMode.CRASH, FailureMode.HANG)
-    return stops and spec.strikes_only(PartyRole.HOST, PartyRole.VM)
+    return stops and spec.targets_only(PartyRole.HOST, PartyRole.VM)

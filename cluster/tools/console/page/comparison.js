@@ -13,7 +13,7 @@ import { closestToUsers, downtimeOf, isOpen } from "./accounts.js";
 import { clock, number, percent, plural, seconds } from "./format.js";
 import { healthAt } from "./health.js";
 import { exact, lasted, outagesUntil } from "./outages.js";
-import { ABANDONED, FROZEN, IN_USE, indexAt, LOST, struck, WAITS, working } from "./run.js";
+import { ABANDONED, affectedVms, FROZEN, IN_USE, indexAt, LOST, WAITS, working } from "./run.js";
 
 /** Numbers of VMs in a row of `counts`, which begins with its instant. @param {number[]} row */
 const vms = (row) => row.slice(1);
@@ -48,7 +48,7 @@ export function figures(run, time) {
     // A VRM that starts again has yet to hear from its hosts: they only look silent.
     if (row.at(-1) && !healthAt(run, row[0]).lost_site) unsure = row[0] + 3 * run.about.interval;
     if (out) found.lost += down * (row[0] - before);
-    [before, down] = [row[0], struck(count)];
+    [before, down] = [row[0], affectedVms(count)];
     found.launched ||= down === 0 && working(count) > 0;
     if (found.launched && !out && row[0] > unsure && count[LOST] + count[WAITS] + count[ABANDONED] + count[FROZEN] > 0) {
       out = true;

@@ -34,7 +34,7 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
   const rack = thing.role === "rack", role = rack ? "host" : thing.role;
   const targets = rack ? hostsOf(run.about, thing.name) : [thing.name];
   const kinds = offer.kinds.filter((/** @type {Kind} */ kind) => kind.targets.includes(role));
-  // Faults of links strike every party; those of a node or an array itself come first.
+  // Link faults can target every party; those of a node or an array itself come first.
   if (role !== "host") kinds.sort((/** @type {Kind} */ a, /** @type {Kind} */ b) => Number(a.links) - Number(b.links));
   const kind = kinds.find((/** @type {Kind} */ one) => one.kind === state.fault) ?? kinds[0];
   const near = Near(page, thing, offer.names);

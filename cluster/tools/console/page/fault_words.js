@@ -12,7 +12,7 @@ export function wordsOf({ kind, effect = "" }) {
   return { choice: plain[0].toUpperCase() + plain.slice(1), consequence: effect, state: plain, event: "" };
 }
 
-/** Whether a fault stops all hosts, arrays and the VRM of the sites that it strikes. @param {{ kind: string }} fault */
+/** Whether a fault stops all hosts, arrays and the VRM of the sites that it targets. @param {{ kind: string }} fault */
 export const stopsSite = ({ kind }) => Object.hasOwn(KINDS, kind) && KINDS[kind].extent === "site";
 
 /** What can fail, in words. @type {{ [role: string]: string }} */

@@ -3,7 +3,7 @@
  * @import { Datastore, Pair, Site, SiteGroup, Space } from "./rows.js"
  * @import { Page } from "./types.js"
  *
- * `role` and `target` are what a fault strikes, and `faults` those that have struck it or one of its nodes.
+ * `role` and `target` are what a fault targets, and `faults` those that affect it or one of its nodes.
  * @typedef {{ id: string, kind: string, title: string, state: string, level: "good" | "warn" | "error" | "unknown", role: string,
  *   target: string, faults: string[], pair?: Pair, site?: Site, groups?: SiteGroup[], stores?: string[] }} Party
  */

@@ -31,7 +31,7 @@ export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY
 /** VMs that work, also those that move or have a standby. @param {ArrayLike<number>} count */
 export const working = (count) => count[RUNS] + count[MOVES] + count[PROTECTED];
 /** VMs that should work and do not. Those that an operator stopped are none. @param {ArrayLike<number>} count */
-export const struck = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED] + count[FROZEN];
+export const affectedVms = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED] + count[FROZEN];
 /** Whether a failure keeps a host from its work. @param {number} look */
 export const isDown = (look) => look === SILENT || look === FAILED || look === ISOLATED || look === NO_QUORUM;
 /** Whether `fusion status` counts a host as normal. @param {number} look */

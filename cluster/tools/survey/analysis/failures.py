@@ -61,7 +61,7 @@ class Failure:
     targets: Selector
     parameters: Parameters = None
     peers: Selector | None = None  # other ends of links; None: all but the targets
-    further_hosts: tuple[str, ...] = ()  # struck because they share a process with the part
+    further_hosts: tuple[str, ...] = ()  # affected because they share a process with the part
 
     def __str__(self) -> str:
         further = f" (with {some_of(self.further_hosts)})" if self.further_hosts else ""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 
 from cluster.tools.survey.analysis.failures import DISKS, Failure
-from cluster.tools.survey.analysis.side_effects import struck_hosts
+from cluster.tools.survey.analysis.side_effects import affected_hosts
 from fusion.chaos.faults.kinds import FailureMode, PartyRole
 from fusion.policy.planned_pools import add_shared_volumes, pools_at_launch
 from fusion.spec import Datacenter, VmSpec
@@ -31,7 +31,7 @@ class Pools:
         self._without: dict[frozenset[str], dict[str, PoolOutage]] = {}
 
     def after(self, failures: Iterable[tuple[float, Failure]]) -> dict[str, Pool]:
-        """Return the datastores that ``failures`` strike at their instants, after the last one."""
+        """Return the datastores that ``failures`` affect at their instants, after the last one."""
         found, renewal_s = dict[str, Pool](), self._datacenter.renewal_s
         for at_s, failure in failures:
             destroys = failure.part.role == DISKS
@@ -48,7 +48,7 @@ class Pools:
         """Return the hosts whose disks a pool surely lacks during ``failure``."""
         hangs = failure.kind.spec.causes(FailureMode.HANG, PartyRole.HOST)
         takes = failure.deadly or failure.cuts_storage or hangs
-        return set(struck_hosts(self._datacenter, failure)) if takes and self._all else set()
+        return set(affected_hosts(self._datacenter, failure)) if takes and self._all else set()
 
     def without(self, hosts: Iterable[str]) -> Mapping[str, PoolOutage]:
         """Return the VMs that pools stall or block if ``hosts`` fall silent at instant 0."""

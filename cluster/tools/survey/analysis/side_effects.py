@@ -11,8 +11,8 @@ from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.spec import Datacenter, VmSpec
 
 
-def struck_hosts(datacenter: Datacenter, failure: Failure) -> Iterator[str]:
-    """Yield the hosts that ``failure`` strikes: a whole process, unless it is a death."""
+def affected_hosts(datacenter: Datacenter, failure: Failure) -> Iterator[str]:
+    """Yield the hosts that ``failure`` affects: a whole process, unless it is a death."""
     role, name = failure.part.role, failure.part.name
     if failure.is_power_cut:
         yield from (each.name for each in datacenter.hosts)
@@ -30,7 +30,7 @@ def struck_hosts(datacenter: Datacenter, failure: Failure) -> Iterator[str]:
 def lost_voters(datacenter: Datacenter, failures: Iterable[Failure]) -> set[str]:
     """Return the hosts whose votes the others surely lack during ``failures``."""
     sure = (it for it in failures if it.part.role in ("host", "rack") and not it.cuts_storage)
-    return {host for each in sure for host in struck_hosts(datacenter, each)}
+    return {host for each in sure for host in affected_hosts(datacenter, each)}
 
 
 def armed_hosts(datacenter: Datacenter, placement: Mapping[str, str]) -> set[str]:
@@ -68,20 +68,20 @@ def stranded(
     return found
 
 
-def also_concerned(datacenter: Datacenter, struck: Collection[str]) -> set[str]:
-    """Return the hosts whose VMs may suffer from the loss of the ``struck`` ones.
+def also_concerned(datacenter: Datacenter, affected: Collection[str]) -> set[str]:
+    """Return the hosts whose VMs may suffer from the loss of the ``affected`` ones.
 
     These are the hosts without a quorum, or all if some may swap, which loads the arrays.
     """
-    if may_swap(datacenter, struck):
+    if may_swap(datacenter, affected):
         return {host.name for host in datacenter.hosts}
-    return {host for left in without_quorum(datacenter, struck).values() for host in left}
+    return {host for left in without_quorum(datacenter, affected).values() for host in left}
 
 
-def may_swap(datacenter: Datacenter, struck: Collection[str]) -> bool:
-    """Return whether restarts after the loss of the ``struck`` hosts may overfill the others."""
-    for cluster in (each.name for each in datacenter.clusters if each.restart_ratio and struck):
-        left = (it for it in datacenter.hosts if it.cluster == cluster and it.name not in struck)
+def may_swap(datacenter: Datacenter, affected: Collection[str]) -> bool:
+    """Return whether restarts after the loss of the ``affected`` hosts may overfill the others."""
+    for cluster in (each.name for each in datacenter.clusters if each.restart_ratio and affected):
+        left = (it for it in datacenter.hosts if it.cluster == cluster and it.name not in affected)
         vms = (it.spec for it in datacenter.vms if it.spec.cluster == cluster and it.start)
         if (
             0

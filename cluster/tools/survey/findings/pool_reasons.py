@@ -68,8 +68,8 @@ class PoolReasons:
 
     def _after(self, case: Case) -> tuple[dict[str, Pool], dict[str, PoolOutage]]:
         if case not in self._known:
-            struck = self._impact.pools.after(case.failures).items()
-            pools = {name: it for name, it in struck if it.spec.kind is not PoolKind.LOCAL}
+            affected = self._impact.pools.after(case.failures).items()
+            pools = {name: it for name, it in affected if it.spec.kind is not PoolKind.LOCAL}
             self._known[case] = pools, outages_of(pools)
         return self._known[case]
 

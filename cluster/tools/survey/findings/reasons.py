@@ -210,9 +210,9 @@ class Reasons:
             return self._without_host(result, spec, reason)
         for _, failure in result.case.failures:
             traits = failure.kind.spec
-            if reason.sort is Sort.SWITCH and traits.strikes_only(PartyRole.PHYSICAL_SWITCH):
+            if reason.sort is Sort.SWITCH and traits.targets_only(PartyRole.PHYSICAL_SWITCH):
                 return Reason(Sort.SWITCH, failure.part.name)
-            if reason.sort is Sort.DATASTORE and traits.strikes_only(PartyRole.DATASTORE):
+            if reason.sort is Sort.DATASTORE and traits.targets_only(PartyRole.DATASTORE):
                 return Reason(*self._store(failure.part.name))
         host = self._last_host(result, wait.vm)
         if reason.sort is Sort.OTHER and self._wiring(host) != self._wiring(
@@ -419,7 +419,7 @@ class Reasons:
 
     def _carried(self, result: TrialResult, failure: Failure, group: ServiceGroup) -> list[str]:
         """Return the VMs of ``group`` on the part that fails; those behind a switch are silent."""
-        if failure.kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH):
+        if failure.kind.spec.targets_only(PartyRole.PHYSICAL_SWITCH):
             return [vm for vm in group.vms if vm in result.silent]
         return [vm for vm in group.vms if self._impact.carries(failure, vm, self._placement)]
 

@@ -107,10 +107,10 @@ def _timeline(spot: WeakSpot) -> Markup:
     effects = [*spot.services, *spot.beside]
     rows = [Row(each.name, _bars(each)) for each in effects[:_MOST_SERVICES]]
     more = len(effects) - len(rows)
-    struck = [(part.from_s, part.to_s) for part in spot.parts]
+    failure_periods = [(part.from_s, part.to_s) for part in spot.parts]
     return element(
         "div",
-        background(axis, union_of(struck), None),
+        background(axis, union_of(failure_periods), None),
         rows_as_lanes(axis, failed, "failure"),
         rows_as_lanes(axis, rows, "service"),
         lane(f"and {format_count(more, 'other service')}" if more else "", scale(axis), "scale"),

@@ -1,6 +1,6 @@
 """Requests to VMs that a case does not concern: their outcome is sure, so they are not sent.
 
-A trial strikes a few hosts, and most of its messages are requests to the VMs of all others. Only
+A trial affects a few hosts, and most of its messages are requests to the VMs of all others. Only
 the time without answers counts for a service, not the latency of an answer that comes in time.
 """
 
@@ -13,7 +13,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.simulated.steady_periods import busy_arrays
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import Case
-from cluster.tools.survey.analysis.side_effects import also_concerned, may_swap, struck_hosts
+from cluster.tools.survey.analysis.side_effects import affected_hosts, also_concerned, may_swap
 from fusion.chaos.experiment.shortcut_errors import PROMPT
 from fusion.chaos.faults.kinds import FailureMode, PartyRole
 from fusion.spec import ClientSpec, Datacenter
@@ -23,7 +23,7 @@ from fusion.vms.guest.client_log import RequestOutcome
 class Bystanders:
     """Decides the requests in a trial of ``case`` whose outcome is sure.
 
-    VMs and hosts that a failure strikes are no bystanders, from the beginning, so that their times
+    VMs and hosts that a failure affects are no bystanders, from the beginning, so that their times
     and entries are those of an exact trial. If it is ``rough``, which is for deaths only, the
     VMs of hosts and arrays that die are spared too whenever they answer, and requests to those of a
     dead array count as failed. That can shift an outage by one request.
@@ -42,7 +42,7 @@ class Bystanders:
         self._world = world
         datacenter = world.datacenter
         failures = [failure for _, failure in case.failures]
-        struck = _hosts_struck_by(datacenter, failures)
+        affected = _hosts_affected_by(datacenter, failures)
         #: Arrays that die during the trial.
         self._dying = {
             each.part.name
@@ -50,28 +50,29 @@ class Bystanders:
             if each.kind.spec.causes(FailureMode.CRASH, PartyRole.ARRAY)
         }
         #: Hosts whose VMs are no bystanders.
-        self._hosts = also_concerned(datacenter, struck)
+        self._hosts = also_concerned(datacenter, affected)
         if rough:
-            exact = [each for each in failures if each.kind.spec.strikes_only(PartyRole.ARRAY_NODE)]
+            exact = [each for each in failures if each.kind.spec.targets_only(PartyRole.ARRAY_NODE)]
         else:
             exact = failures
-            self._hosts = self._hosts | struck
+            self._hosts = self._hosts | affected
         of_links = [each for each in exact if each.part.role in ("uplink", "switch")]
         #: Hosts whose ports may lose or regain their uplinks at any time.
-        self._unsteady = _hosts_struck_by(datacenter, of_links)
+        self._unsteady = _hosts_affected_by(datacenter, of_links)
         #: Arrays of each VM, by its name.
         self._used = _arrays_by_vm(datacenter)
-        #: VMs that are not struck themselves, and whose arrays serve at once if they serve at all.
-        self._prompt = self._prompt_vms(exact, struck)
-        stalling = _arrays_that_may_stall(datacenter, exact, struck | self._hosts)
+        #: VMs that are not affected themselves, and whose arrays serve at once if they serve at
+        #: all.
+        self._prompt = self._prompt_vms(exact, affected)
+        stalling = _arrays_that_may_stall(datacenter, exact, affected | self._hosts)
         #: Arrays of each bystander, by its name. The first one has its ledger.
         self._arrays = self._bystanders(placement, stalling)
 
-    def _prompt_vms(self, failures: Sequence[Failure], struck: set[str]) -> set[str]:
+    def _prompt_vms(self, failures: Sequence[Failure], affected: set[str]) -> set[str]:
         datacenter = self._world.datacenter
-        slow_arrays = _slow_arrays(datacenter, failures, struck)
+        slow_arrays = _slow_arrays(datacenter, failures, affected)
         on_fast_arrays = {vm for vm, own in self._used.items() if slow_arrays.isdisjoint(own)}
-        return on_fast_arrays - _struck_vms(datacenter, failures) - set(datacenter.manager.vms)
+        return on_fast_arrays - _affected_vms(datacenter, failures) - set(datacenter.manager.vms)
 
     def _bystanders(
         self, placement: Mapping[str, str], stalling_arrays: set[str]
@@ -112,8 +113,8 @@ class Bystanders:
         return array in self._dying and self._world.array_process(array) is None
 
 
-def _hosts_struck_by(datacenter: Datacenter, failures: Sequence[Failure]) -> set[str]:
-    return {host for failure in failures for host in struck_hosts(datacenter, failure)}
+def _hosts_affected_by(datacenter: Datacenter, failures: Sequence[Failure]) -> set[str]:
+    return {host for failure in failures for host in affected_hosts(datacenter, failure)}
 
 
 def _arrays_by_vm(datacenter: Datacenter) -> dict[str, set[str]]:
@@ -124,24 +125,26 @@ def _full_datastores(failures: Sequence[Failure]) -> set[str]:
     return {failure.part.name for failure in failures if failure.part.role == "datastore"}
 
 
-def _struck_vms(datacenter: Datacenter, failures: Sequence[Failure]) -> set[str]:
+def _affected_vms(datacenter: Datacenter, failures: Sequence[Failure]) -> set[str]:
     """Return the VMs that fail themselves, and those with a volume on a datastore that fills up."""
-    struck = {failure.part.name for failure in failures if failure.part.role == "VM"}
+    affected = {failure.part.name for failure in failures if failure.part.role == "VM"}
     full = _full_datastores(failures)
     for vm in datacenter.vms:
         if any(volume.datastore in full for volume in datacenter.volumes_of(vm.spec)):
-            struck.add(vm.spec.name)
-    return struck
+            affected.add(vm.spec.name)
+    return affected
 
 
-def _slow_arrays(datacenter: Datacenter, failures: Sequence[Failure], struck: set[str]) -> set[str]:
-    """Return the arrays that may delay answers: struck ones and busy ones.
+def _slow_arrays(
+    datacenter: Datacenter, failures: Sequence[Failure], affected: set[str]
+) -> set[str]:
+    """Return the arrays that may delay answers: failed ones and busy ones.
 
-    Any array may be busy if VMs swap after the loss of the ``struck`` hosts.
+    Any array may be busy if VMs swap after the loss of the ``affected`` hosts.
     """
     slow = {array for failure in failures for array in _arrays_of(datacenter, failure)}
     slow.update(busy_arrays(datacenter))
-    if may_swap(datacenter, struck):
+    if may_swap(datacenter, affected):
         slow.update(array.name for array in datacenter.arrays)
     return slow
 
@@ -159,7 +162,7 @@ def _arrays_that_may_stall(
 
 
 def _arrays_of(datacenter: Datacenter, failure: Failure) -> Iterator[str]:
-    """Yield the arrays that ``failure`` strikes."""
+    """Yield the arrays that ``failure`` affects."""
     for array in datacenter.arrays:
         names = {"array": (array.name,), "array node": array.nodes}
         if failure.is_power_cut or failure.part.name in names.get(failure.part.role, ()):

@@ -19,7 +19,7 @@ from numpy.typing import NDArray
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import FIRST_S, OPERATOR_S, Harm
 from cluster.tools.survey.analysis.impact import ImpactModel
-from cluster.tools.survey.analysis.side_effects import struck_hosts
+from cluster.tools.survey.analysis.side_effects import affected_hosts
 from cluster.tools.survey.costs.pair_costs import pair_terms
 from cluster.tools.survey.costs.rates import REPAIRS, Rate, rates_of, repairs_s
 from cluster.tools.survey.survey import MeasuredCost
@@ -140,7 +140,7 @@ def _with_resets(
 
 
 def _clusters_of(datacenter: Datacenter, failure: Failure) -> tuple[ClusterSpec, ...]:
-    hosts = set(struck_hosts(datacenter, failure))
+    hosts = set(affected_hosts(datacenter, failure))
     names = {host.cluster for host in datacenter.hosts if host.name in hosts}
     return tuple(each for each in datacenter.clusters if each.name in names)
 

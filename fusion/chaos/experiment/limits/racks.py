@@ -23,8 +23,8 @@ def spared_arrays(question: Question) -> Iterator[str]:
     arrays = [each for each in used if not each.on_hosts]
     loss = next((it for it in faults if it.targets.rack and it.kind.spec.keeps_hosts_off), None)
     roles = (PartyRole.ARRAY, PartyRole.ARRAY_NODE)
-    strikes_arrays = any(each.kind.spec.strikes_only(*roles) for each in faults)
-    if loss is None or not arrays or strikes_arrays:
+    targets_arrays = any(each.kind.spec.targets_only(*roles) for each in faults)
+    if loss is None or not arrays or targets_arrays:
         return
     kind, target, more = FaultKind.ARRAY_CRASH, arrays[0].name, _MIRRORED
     if arrays[0].standby:

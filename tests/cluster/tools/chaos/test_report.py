@@ -234,7 +234,7 @@ class TestThePage:
         parts = re.findall(r'class="chips (\w+)">(.*?)</ul>', page(chaos_evidence.failed()))
         names = {style: re.findall(r"<li>(.*?)</li>", chips) for style, chips in parts}
         assert names == {
-            "struck": ["cna-03"],
+            "affected": ["cna-03"],
             "carried": ["web-01", "web-02"],
             "spared": ["web-09"],
             "beyond": ["db-01"],

@@ -80,7 +80,7 @@ def test_files_of_commands_are_private_with_any_umask(run, state, findings):
     fault, before = Fault(FaultKind.HOST_CRASH, 1.0, 0.0, ("cna-01",)), os.umask(0)
     try:
         book = FaultRegistry(run)
-        book.strike(book.add(WrittenFault("", fault, None, ())).name, "cna-01")
+        book.mark_affected(book.add(WrittenFault("", fault, None, ())).name, "cna-01")
         HealedFaults(run).keep("fault-1", fault, 2.0, ())
     finally:
         os.umask(before)

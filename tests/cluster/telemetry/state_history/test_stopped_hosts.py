@@ -6,7 +6,7 @@ import numpy as np
 
 from cluster.telemetry.state_history.frames import Frame
 from cluster.telemetry.state_history.states import HostDisplayState, VmDisplayState
-from cluster.telemetry.state_history.struck import silenced, stopped_by
+from cluster.telemetry.state_history.stopped_hosts import silenced, stopped_by
 
 
 def frame() -> Frame:
