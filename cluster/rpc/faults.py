@@ -82,14 +82,17 @@ def started_message(started: StartedFault) -> pb.ActiveFault:
         acting=started.health.acting,
         detail=started.health.detail,
         missed=started.health.missed,
-        spares_links=started.health.spares_links,
+        spares_links=started.health.leaves_links_intact,
     )
 
 
 def _started(message: pb.ActiveFault) -> StartedFault:
     fault = fault_from_message(message.fault)
     health = Health(
-        message.acting, message.detail, tuple(message.missed), spares_links=message.spares_links
+        message.acting,
+        message.detail,
+        tuple(message.missed),
+        leaves_links_intact=message.spares_links,
     )
     return StartedFault(message.id, fault, message.age_s, message.left_s, health=health)
 

@@ -18,14 +18,15 @@ MOST_PEERS = 3
 class Health:
     """Health of a fault. ``acting``: an effect is measured; ``detail`` describes it, or the reason
     why there is none. ``missed`` are the targets without an effect so far. It ``has_ended`` if
-    something other than its owner has ended it, and ``spares_links`` if ``detail`` names some.
+    something other than its owner has ended it, and ``leaves_links_intact`` if ``detail`` names
+    some.
     """
 
     acting: bool
     detail: str = ""
     missed: tuple[str, ...] = ()
     has_ended: bool = False
-    spares_links: bool = False
+    leaves_links_intact: bool = False
 
 
 def health_of(fault: Fault, affected: Collection[str], why: str) -> Health:

@@ -17,7 +17,7 @@ from cluster.tools.chaos.preflight.consent import command_lines
 from cluster.tools.chaos.preflight.expected_targets import (
     ExpectedTargets,
     expected_further_hosts,
-    expected_spared_links,
+    expected_intact_links,
     expected_targets,
 )
 from cluster.tools.chaos.report.answer import planes_and_direction
@@ -38,7 +38,7 @@ def plan_lines(loaded: Loaded, speed: float = math.inf) -> Iterator[str]:
     for aim in expected_targets(loaded):
         clauses = (
             _aim_line(aim),
-            expected_spared_links(aim, loaded),
+            expected_intact_links(aim, loaded),
             expected_further_hosts(aim, loaded),
         )
         yield from paragraph("; ".join(filter(None, clauses)), "  ", indent=4)
@@ -137,7 +137,7 @@ def plan_rows(loaded: Loaded) -> list[dict[str, Any]]:
             "targets": list(aim.targets),
             "candidates": list(aim.candidates),
             "count": aim.count,
-            "spared_links": expected_spared_links(aim, loaded),
+            "spared_links": expected_intact_links(aim, loaded),
         }
         for aim in expected_targets(loaded)
     ]

@@ -84,7 +84,7 @@ class _NodeActor(RoleActor):
         def make() -> PairNode:
             faults = setting.faults()
             network = setting.network(faults)
-            # Faults that name the pair spare the links to the other node and to the witness.
+            # Faults that name the pair don't affect the links to the other node and to the witness.
             of_role = setting.network(faults, caller=setting.pair)
             own = LiveNetwork(
                 lambda _: role_address,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.runtime.clock import Clock
-from fusion.chaos.faults.management import spares_node, why_down
+from fusion.chaos.faults.management import leaves_node_up, why_down
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
@@ -41,7 +41,7 @@ class RecordedManagementFaults:
         if self._active:  # an order that follows the healing comes before the next regular look
             self._read()
         faults = (each.fault for each in self._active)
-        return [why_down(fault) for fault in faults if not spares_node(fault, self._node)]
+        return [why_down(fault) for fault in faults if not leaves_node_up(fault, self._node)]
 
     def _read(self) -> None:
         with suppress(FusionError):  # the regular look logs a damaged record

@@ -87,11 +87,11 @@ class SiteFaults:
         sites = written.fault.targets
         if written.fault.kind.spec.mode is FailureMode.DISCONNECTION:
             return Health(True, "the site link is cut")
-        spared = tuple([site for site in sites if not await self._is_lost(written, site)])
-        lost = ", ".join(site for site in sites if site not in spared)
+        unaffected = tuple([site for site in sites if not await self._is_lost(written, site)])
+        lost = ", ".join(site for site in sites if site not in unaffected)
         if not lost:
-            return Health(False, f"parts of {', '.join(spared)} are still up", spared)
-        return Health(True, f"{lost} lost power", spared)
+            return Health(False, f"parts of {', '.join(unaffected)} are still up", unaffected)
+        return Health(True, f"{lost} lost power", unaffected)
 
     async def _is_lost(self, written: WrittenFault, site: str) -> bool:
         try:

@@ -18,7 +18,7 @@ from cluster.runtime.injector import (
     other_ends,
 )
 from cluster.simulated.chaos.chaos import FaultRunner
-from cluster.simulated.chaos.management import spares_active_node
+from cluster.simulated.chaos.management import leaves_active_node_up
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, FaultMechanism, PartyRole
@@ -81,7 +81,7 @@ class SimulatedInjector:
     async def health(self, name: str) -> Health:
         under_way = self._under_way[name]
         fault = under_way.fault
-        if under_way.of_management and not spares_active_node(self._world, fault):
+        if under_way.of_management and not leaves_active_node_up(self._world, fault):
             facts = self._world.vrm_facts
             is_down = facts is None or facts.management_down()
             return MANAGEMENT_IS_DOWN if is_down else health_of(fault, (), MANAGEMENT_IS_UP)

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 
 from cluster.roles.vrm.vrm import Vrm
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.chaos.faults.management import spares_node, why_down
+from fusion.chaos.faults.management import leaves_node_up, why_down
 from fusion.chaos.faults.schedule import Fault
 
 
@@ -17,7 +17,7 @@ async def management_down(world: SimulatedWorld, fault: Fault) -> AsyncIterator[
     taken_down: list[Vrm] = []
 
     def reasons() -> list[str]:
-        return [] if spares_active_node(world, fault) else [why_down(fault)]
+        return [] if leaves_active_node_up(world, fault) else [why_down(fault)]
 
     def notify() -> None:
         for vrm in taken_down:
@@ -42,5 +42,5 @@ async def management_down(world: SimulatedWorld, fault: Fault) -> AsyncIterator[
     notify()
 
 
-def spares_active_node(world: SimulatedWorld, fault: Fault) -> bool:
-    return world.vrm_pair is not None and spares_node(fault, world.vrm_pair.addressed)
+def leaves_active_node_up(world: SimulatedWorld, fault: Fault) -> bool:
+    return world.vrm_pair is not None and leaves_node_up(fault, world.vrm_pair.addressed)

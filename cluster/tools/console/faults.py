@@ -119,7 +119,7 @@ class FaultRequests:
             self._starts.pop(request, None)
             raise
         health = started.health
-        is_complete = health.acting and not health.spares_links and not shortfall(started)
+        is_complete = health.acting and not health.leaves_links_intact and not shortfall(started)
         return {"fault": started.name, "detail": "" if is_complete else health.detail}
 
     async def end(self, document: Json) -> Json:

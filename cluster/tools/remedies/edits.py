@@ -167,23 +167,23 @@ def new_hosts(
     """
     plans = file.checked.hosts
     hosts = [host for host in datacenter.hosts if host.cluster == cluster]
-    spared_racks = [host.rack for host in hosts if host.name not in fault_targets]
+    unaffected_racks = [host.rack for host in hosts if host.name not in fault_targets]
 
     def merit(index: int) -> tuple[bool, int, bool, int]:
         group = plans[index].group
-        return group.start, group.memory, group.rack in spared_racks, index
+        return group.start, group.memory, group.rack in unaffected_racks, index
 
     index = max((it for it, plan in enumerate(plans) if plan.cluster == cluster), key=merit)
     group = plans[index].group
     taken = {host.name for host in datacenter.all_hosts}
     larger = FileChange(("hosts", index), "count", group.count + count)
-    needs_other_rack = bool(spared_racks) and group.rack not in spared_racks
+    needs_other_rack = bool(unaffected_racks) and group.rack not in unaffected_racks
     names = [group.name.format(group.first + group.count + more) for more in range(count)]
     if taken.isdisjoint(names) and not needs_other_rack and file.changes_only_its_entry(larger):
         return [larger], names
     entry = {key: it for key, it in file.at(larger.place).items() if key not in ("count", "first")}
     if needs_other_rack:
-        entry["rack"] = spared_racks[-1]
+        entry["rack"] = unaffected_racks[-1]
     names = []
     for _ in range(count):
         names.append(_unused_name(plans[index].names[-1], taken.union(names)))

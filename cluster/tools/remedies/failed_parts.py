@@ -21,7 +21,7 @@ from fusion.policy.availability.quorum import majority
 from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.spec import ClusterSpec, Datacenter, VmSpec
 
-#: Sorts whose advice and edits can't help unless a host is spared.
+#: Sorts whose advice and edits can't help unless a host is unaffected.
 _NEED_A_HOST = (
     Sort.TOGETHER,
     Sort.ALONE,
@@ -68,7 +68,7 @@ class FailedParts:
         self._causes = {phase.cause for phase in reach.outage.phases}
 
     @cached_property
-    def spared_hosts(self) -> set[str]:
+    def unaffected_hosts(self) -> set[str]:
         """The hosts on which the VMs would have gone on working."""
         return self._present.difference(self._without_quorum, *self._cut_off.values())
 
@@ -80,7 +80,7 @@ class FailedParts:
             cluster = next(it for it in self._datacenter.clusters if it.name == reason.about)
             return [self._of_quorum(cluster)]
         is_specific = bool(reason.remedy) or reason.cause in _OF_OWN_TIMERS
-        if self.spared_hosts or is_specific or not self._hosts:
+        if self.unaffected_hosts or is_specific or not self._hosts:
             return [reason]
         part = self._common_part()
         is_by_order = not self._reach.kinds and reason.cause is not WaitCause.HOST_DOWN

@@ -26,7 +26,7 @@ class _Gathering:
 
 
 class Gatherings:
-    """Those of ``groups`` that one part has broken, while other hosts were spared."""
+    """Those of ``groups`` that one part has broken, while other hosts were unaffected."""
 
     def __init__(
         self, groups: Iterable[ServiceGroup], reach: FaultReach, run: Run, datacenter: Datacenter
@@ -67,11 +67,11 @@ class Gatherings:
         if not faults:
             return None
         members = [vm.spec for vm in datacenter.vms if vm.spec.name in group.vms]
-        spared = FailedParts(self._reach, members, datacenter).spared_hosts
-        fault = next((it for it in faults if spared.difference(it.targets)), None)
+        unaffected = FailedParts(self._reach, members, datacenter).unaffected_hosts
+        fault = next((it for it in faults if unaffected.difference(it.targets)), None)
         if fault is None:
             return None
-        usable = spared.union(fault.targets)
+        usable = unaffected.union(fault.targets)
         is_of_racks = takes_rack(fault, datacenter)
         spread = Spread.of(group, datacenter, is_of_racks=is_of_racks, usable_hosts=usable)
         is_uneven = len(set(fault.vms).intersection(group.vms)) > spread.most_lost

@@ -52,7 +52,7 @@ def affects_management(fault: Fault, datacenter: Datacenter) -> bool:
     )
 
 
-def spares_node(fault: Fault, node: str) -> bool:
+def leaves_node_up(fault: Fault, node: str) -> bool:
     """Return whether a fault that affects management leaves it up while ``node`` is active."""
     cut = fault.parameters
     return isinstance(cut, LinkCut) and {_VRM, node}.isdisjoint((*fault.targets, *cut.peers))

@@ -5,5 +5,6 @@ cut between two machines can also cut links that the fault does not name. These 
 derive those links, so that both worlds, real programs and predictions agree.
 
 ``reachability`` is the entry. It applies the rules in ``ends`` and ``pools``. ``lanes`` answers for
-single links, and ``spared`` explains which links a fault leaves, although its words suggest more.
+single links, and ``unexpected_reach`` explains which links a fault leaves, although its words
+suggest more.
 """

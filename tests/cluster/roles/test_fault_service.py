@@ -18,7 +18,7 @@ def test_a_fault_of_another_process_names_the_programs_that_it_misses(tmp_path, 
     world.under_way.return_value = [StartedFault("fault-1", fault)]
     world.datacenter.return_value = described(tmp_path)
     monkeypatch.setattr(
-        InventoryClient, "spared_programs", AsyncMock(return_value={"v1": "it writes"})
+        InventoryClient, "unaffected_programs", AsyncMock(return_value={"v1": "it writes"})
     )
     (listed,) = asyncio.run(FaultService(world, Mock()).under_way())
     assert listed.health.missed == ("v1",)

@@ -8,13 +8,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.chaos.faults.management import affects_management, spares_node
+from fusion.chaos.faults.management import affects_management, leaves_node_up
 from fusion.chaos.faults.reach import RunningVm, reach, taken_from_pools
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.chaos.splits.lanes import Lane, Lanes
 from fusion.chaos.splits.reachability import Reachability
 from fusion.chaos.splits.sides import largest_side
-from fusion.chaos.splits.spared import spared_links
+from fusion.chaos.splits.unexpected_reach import intact_links
 from fusion.programs.disk_faults import impaired_paths
 from tests.support.availability.splits import (
     ARRAY_PAIR,
@@ -173,7 +173,7 @@ def test_only_a_fault_towards_all_others_reaches_an_added_host(sides, is_cut):
 )
 def test_the_nodes_on_which_a_cut_only_takes_management_down(sides, nodes):
     fault = fault_of(PAIRS, between(sides))
-    struck = [node for node in ("vrm-1", "vrm-2") if not spares_node(fault, node)]
+    struck = [node for node in ("vrm-1", "vrm-2") if not leaves_node_up(fault, node)]
     assert (struck if affects_management(fault, PAIRS) else []) == nodes
 
 
@@ -239,6 +239,6 @@ def with_cards(*planes):
 )
 def test_a_fault_that_is_narrower_than_its_words_says_so(file, fault, words):
     datacenter = spec_of(file)
-    clause = spared_links(fault_of(datacenter, fault), datacenter)
+    clause = intact_links(fault_of(datacenter, fault), datacenter)
     assert words in clause
     assert bool(clause) == bool(words)

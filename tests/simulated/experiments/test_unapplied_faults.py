@@ -19,8 +19,8 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.programs.disk_faults import can_freeze, impaired_paths
-from fusion.programs.spared import affects_model, why_spared
 from fusion.programs.spec import RunningProgram
+from fusion.programs.unaffected import affects_model, why_unaffected
 from tests.support.experiments.one_fault import datacenter_for
 
 SMALL = datacenter_for(FaultKind.HOST_CRASH)
@@ -159,7 +159,7 @@ def test_a_fault_of_storage_needs_both_the_setting_and_the_kernel_to_reach_a_pro
     usual = RunningProgram("app", 1, intercept_syncs=True, kernel_holds_syncs=True)
     crash = FaultKind.ARRAY_CRASH
 
-    assert why_spared(crash, usual) == ""
-    assert "intercept_syncs: false" in why_spared(crash, replace(usual, intercept_syncs=False))
-    assert "this kernel" in why_spared(crash, replace(usual, kernel_holds_syncs=False))
-    assert "doesn't use any datastore space" in why_spared(FaultKind.FULL_DATASTORE, usual)
+    assert why_unaffected(crash, usual) == ""
+    assert "intercept_syncs: false" in why_unaffected(crash, replace(usual, intercept_syncs=False))
+    assert "this kernel" in why_unaffected(crash, replace(usual, kernel_holds_syncs=False))
+    assert "doesn't use any datastore space" in why_unaffected(FaultKind.FULL_DATASTORE, usual)

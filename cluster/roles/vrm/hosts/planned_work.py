@@ -47,7 +47,7 @@ class PlannedWork:
                 self.hosts.abort(task, f"VMs waiting for a restart need the capacity ({names})")
 
     def _in_the_way(self, vms: Sequence[Vm]) -> list[_Work]:
-        """Return the work to end. Evacuations are spared first, then the oldest migrations."""
+        """Return the work to end. Evacuations are kept first, then the oldest migrations."""
         clusters = {vm.spec.cluster for vm in vms}
         emptied = [host for host in self.hosts.emptied() if host.spec.cluster in clusters]
         ours = [each for each in self._cancellable() if each.vm.spec.cluster in clusters]

@@ -24,7 +24,7 @@ from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.reach import why_empty
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.splits.spared import further_hosts, spared_links
+from fusion.chaos.splits.unexpected_reach import further_hosts, intact_links
 from fusion.errors import FusionError
 from fusion.health.faults import planes_of
 from fusion.spec import Datacenter, PresentDatacenter
@@ -115,11 +115,11 @@ class _Episode:
     ended_early: bool = False
     vms: tuple[str, ...] = ()
     why_empty: str = ""
-    spared_links: str = ""
+    intact_links: str = ""
     acts_after_s: float = 0.0
     fault: Fault | None = None
     #: Parties besides ``targets`` that it should have reached, with the reason why it did not.
-    spared: dict[str, str] = field(default_factory=dict)
+    unaffected: dict[str, str] = field(default_factory=dict)
 
     @property
     def missed(self) -> tuple[str, ...]:
@@ -178,7 +178,7 @@ class RunFaults:
             parties = Parties.of(datacenter)
             fault = self._with_targets(planned, parties, host_of)
             episode.fault, episode.targets = fault, fault.targets
-            episode.spared = dict.fromkeys(self._left_out(episode, parties, host_of), _BUSY)
+            episode.unaffected = dict.fromkeys(self._left_out(episode, parties, host_of), _BUSY)
             hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
             episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
@@ -187,7 +187,7 @@ class RunFaults:
                 episode.why_empty = why_empty(fault, datacenter, set(host_of.values()))
             if isinstance(fault.parameters, LinkFault):
                 episode.peers = fault.parameters.peers
-            episode.spared_links = spared_links(fault, datacenter)
+            episode.intact_links = intact_links(fault, datacenter)
             episode.handle = await self._injector.inject(fault)
             await self._examine(episode)
         except FusionError as refusal:
@@ -212,8 +212,8 @@ class RunFaults:
             episode.ended_early = True
             episode.unhealed = f"it was over earlier than planned ({episode.health.detail})."
         if episode.fault is not None and episode.peers:  # hosts may have been added meanwhile
-            at_the_end = spared_links(episode.fault, self._present())
-            episode.spared_links = at_the_end or episode.spared_links
+            at_the_end = intact_links(episode.fault, self._present())
+            episode.intact_links = at_the_end or episode.intact_links
         episode.ended_s = now_s()
         handle, episode.handle = episode.handle, ""
         try:
@@ -263,15 +263,15 @@ class RunFaults:
                 unhealed=each.unhealed,
                 ended_early=each.ended_early,
                 vms=each.vms,
-                unseen=each.unseen or next(iter(each.spared.values()), ""),
-                missed=(*each.missed, *each.spared),
+                unseen=each.unseen or next(iter(each.unaffected.values()), ""),
+                missed=(*each.missed, *each.unaffected),
                 planes=planes_of(each.planned.parameters),
                 to_the_end=each.planned.to_the_end,
                 is_late=end_s - each.began_s < shows_s[name],
                 shows_after_s=shows_s[name],
                 acts_after_s=each.acts_after_s,
                 why_empty=each.why_empty,
-                spared_links=each.spared_links,
+                spared_links=each.intact_links,
                 further_hosts=further_hosts(each.fault, datacenter)
                 if each.fault and each.affected
                 else (),
@@ -294,12 +294,12 @@ class RunFaults:
         if self._inventory is not None and episode.fault is not None:
             others = [it.fault for it in self._episodes.values() if it.handle and it.fault]
             try:
-                spared = await self._inventory.spared_programs(
+                unaffected = await self._inventory.unaffected_programs(
                     episode.fault, self._present(), others
                 )
             except FusionError as failure:  # the other faults must still be healed
-                spared = dict.fromkeys(episode.targets, str(failure))
-            episode.spared |= spared
+                unaffected = dict.fromkeys(episode.targets, str(failure))
+            episode.unaffected |= unaffected
 
     def _left_out(
         self, episode: _Episode, parties: Parties, host_of: Mapping[str, str]

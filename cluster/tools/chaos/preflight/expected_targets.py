@@ -12,7 +12,7 @@ from fusion.chaos.experiment.selection import Parties, candidates, select, size_
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.splits.spared import also_affected, spared_links
+from fusion.chaos.splits.unexpected_reach import also_affected, intact_links
 from fusion.errors import NotFound
 from fusion.spec import Datacenter
 
@@ -62,9 +62,9 @@ def expected_targets(loaded: Loaded) -> list[ExpectedTargets]:
     return earlier
 
 
-def expected_spared_links(aim: ExpectedTargets, loaded: Loaded) -> str:
+def expected_intact_links(aim: ExpectedTargets, loaded: Loaded) -> str:
     """Return the clause of the result on links that stay, as far as it is known before the run."""
-    return spared_links(*_expected_fault(aim, loaded))
+    return intact_links(*_expected_fault(aim, loaded))
 
 
 def expected_further_hosts(aim: ExpectedTargets, loaded: Loaded) -> str:

@@ -179,7 +179,7 @@ def format_fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
 
 
 def planes_and_direction(fault: PlannedFault) -> str:
-    """Return the planes and the direction of a fault that spares some of its links."""
+    """Return the planes and the direction of a fault that affects only some of its links."""
     links = fault.parameters
     if not isinstance(links, LinkFault):
         return ""
@@ -236,7 +236,7 @@ def _faults(evidence: Evidence, account: OutageAccount | None) -> Iterator[Remar
 
 
 def _is_as_expected(fault: PlannedFault | None) -> bool:
-    """Return whether ``fault`` leaves nothing to the seed, and spares none of its links."""
+    """Return whether ``fault`` leaves nothing to the seed, and affects all of its links."""
     if fault is None:
         return False
     return not (fault.targets.count or fault.targets.share or planes_and_direction(fault))

@@ -15,14 +15,14 @@ def blast_radius(blast: BlastRadius) -> Markup:
     """Return the planned and the affected entities, in overlapping groups."""
     planned, actual, carried = set(blast.planned), set(blast.actual), set(blast.carried)
     both = [name for name in blast.planned if name in actual]
-    spared = [name for name in blast.planned if name not in actual]
+    unaffected = [name for name in blast.planned if name not in actual]
     with_hosts = [name for name in blast.actual if name in carried - planned]
     beyond = [name for name in blast.actual if name not in carried | planned]
     return element(
         "div",
         _part("Affected as planned", "affected", both),
         _part("Affected through their hosts", "carried", with_hosts) if with_hosts else None,
-        _part("At risk, but not affected", "spared", spared),
+        _part("At risk, but not affected", "unaffected", unaffected),
         _part("Affected unexpectedly", "beyond", beyond),
         class_="blast",
     )

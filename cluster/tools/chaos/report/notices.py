@@ -18,7 +18,7 @@ from fusion.chaos.experiment.evidence import (
 from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.interference import describe_foreign_faults, explain_unhealed
 from fusion.chaos.experiment.verdict import NAMED, explain_unapplied
-from fusion.chaos.splits.spared import SHARED_PROCESS
+from fusion.chaos.splits.unexpected_reach import SHARED_PROCESS
 from fusion.health.accounts.words import format_span
 
 #: Last lines of the output of a check that are shown; the report has more.

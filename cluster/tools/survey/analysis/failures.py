@@ -14,7 +14,7 @@ from fusion.chaos.faults.kinds import FaultKind as Kind
 from fusion.chaos.faults.kinds import PartyRole
 from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, Parameters, WrongVlan
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.splits.spared import further_hosts
+from fusion.chaos.splits.unexpected_reach import further_hosts
 from fusion.hosts.chassis import sharing_of
 from fusion.spec import Datacenter
 

@@ -134,9 +134,9 @@ def _with_resets(
     if failure.deadly:  # the boot of the dead host is a part of the time after the repair
         least_s = np.where(repair_s + boot_s < watchdog_s, 0.0, watchdog_s + datacenter.renewal_s)
         return _costs(harm, np.maximum(repair_s, least_s), 0.0, shift)
-    spared = _costs(replace(harm, after_s=0.0), repair_s, watchdog_s, shift)
+    not_reset = _costs(replace(harm, after_s=0.0), repair_s, watchdog_s, shift)
     reset = _costs(harm, np.maximum(repair_s, watchdog_s + boot_s), 0.0, shift)
-    return np.where(repair_s < watchdog_s, spared, reset)
+    return np.where(repair_s < watchdog_s, not_reset, reset)
 
 
 def _clusters_of(datacenter: Datacenter, failure: Failure) -> tuple[ClusterSpec, ...]:
@@ -155,8 +155,8 @@ def _costs(harm: Harm, repair_s: Floats, heals_within_s: float, shift: Shift) ->
     lost_s *= np.where(repair_s < heals_within_s, _shares(harm, repair_s), 1.0)
     until_s = np.maximum(lost_s + stuck * (repair_s - harm.lasted_s), 0.0)
     # VMs that have not lost their host need no operator.
-    is_spared = harm.stay_down & (repair_s < heals_within_s) & math.isfinite(heals_within_s)
-    costs_s = until_s + harm.after_s * ((stuck > 0.0) & (until_s > 0.0) & ~is_spared)
+    keeps_its_host = harm.stay_down & (repair_s < heals_within_s) & math.isfinite(heals_within_s)
+    costs_s = until_s + harm.after_s * ((stuck > 0.0) & (until_s > 0.0) & ~keeps_its_host)
     times_out = harm.can_time_out & (repair_s > harm.times_out_s)
     return np.asarray(np.minimum(costs_s, harm.rebuilt_s) + times_out * harm.reboot_s)
 

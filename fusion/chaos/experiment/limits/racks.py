@@ -14,7 +14,7 @@ _MIRRORED = (
 )
 
 
-def spared_arrays(question: Question) -> Iterator[str]:
+def unaffected_arrays(question: Question) -> Iterator[str]:
     """Yield a remark if a rack fails without an array, which a real room may well contain."""
     if not (question.limits_downtime or question.limits_data_loss):
         return

@@ -21,7 +21,7 @@ KnownLimit = Callable[[Question], Iterable[str]]
 
 #: In the order in which an answer lists them.
 KNOWN_LIMITS: tuple[KnownLimit, ...] = (
-    racks.spared_arrays,
+    racks.unaffected_arrays,
     storage_controllers.failed_controllers,
     restarts.lost_ha_master,
     restarts.sequential_autostarts,

@@ -236,7 +236,7 @@ class TestThePage:
         assert names == {
             "affected": ["cna-03"],
             "carried": ["web-01", "web-02"],
-            "spared": ["web-09"],
+            "unaffected": ["web-09"],
             "beyond": ["db-01"],
         }
 

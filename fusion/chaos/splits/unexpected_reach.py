@@ -1,4 +1,4 @@
-"""Links that a fault spares, and hosts that it affects, although its words suggest otherwise."""
+"""Links that a fault leaves intact, and hosts that it affects, although its name suggests not."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from fusion.spec import Datacenter
 SHARED_PROCESS = "because hosts share a process (to separate them, set hosts_per_process: 1)"
 
 
-def spared_links(fault: Fault, datacenter: Datacenter) -> str:
+def intact_links(fault: Fault, datacenter: Datacenter) -> str:
     """Return a clause on what stays connected, and on what to write; empty for most faults."""
     links = fault.parameters
     if not isinstance(links, LinkFault):
@@ -58,7 +58,7 @@ def also_affected(fault: Fault, datacenter: Datacenter) -> str:
     return f"it also affects {some_of(hosts)}, {SHARED_PROCESS}" if hosts else ""
 
 
-def spares_added_hosts(fault: Fault, datacenter: Datacenter) -> bool:
+def excludes_added_hosts(fault: Fault, datacenter: Datacenter) -> bool:
     """Return whether ``fault`` names all hosts of the file, and does not extend to later ones."""
     if not isinstance(fault.parameters, LinkFault):
         return False
@@ -70,7 +70,7 @@ def spares_added_hosts(fault: Fault, datacenter: Datacenter) -> bool:
 def _of_added_hosts(fault: Fault, datacenter: Datacenter) -> Iterator[str]:
     ends = ends_of(fault)
     added = [host.name for host in datacenter.hosts if host.added and host.name not in ends]
-    if added and spares_added_hosts(fault, datacenter):
+    if added and excludes_added_hosts(fault, datacenter):
         yield (
             f"both sides can still reach {some_of(added)} (to include added hosts, omit peers or "
             "add another fault)"
@@ -133,9 +133,9 @@ def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]
     has_remote_disks = any(not array.local for array in datacenter.arrays)
     needed = (MANAGEMENT, STORAGE) if has_remote_disks else (MANAGEMENT,)
     carried = [{plane for nic in host.nics for plane in nic.planes} for host in affected]
-    if spared := [plane for plane in needed if any(plane not in planes for planes in carried)]:
+    if unaffected := [plane for plane in needed if any(plane not in planes for planes in carried)]:
         yield (
-            f"{' and '.join(spared)} traffic continues because no NIC carries it (to include "
+            f"{' and '.join(unaffected)} traffic continues because no NIC carries it (to include "
             f"it, set planes: [{', '.join(needed)}] in hosts.nics)"
         )
 

@@ -14,7 +14,7 @@ from fusion.programs.spec import RunningProgram
 _KEEP_WRITING = "real programs keep writing as long as their VMs are running"
 
 
-def why_spared(kind: FaultKind, program: RunningProgram) -> str:
+def why_unaffected(kind: FaultKind, program: RunningProgram) -> str:
     """Return why a storage or ``model_only`` fault misses a program; "" if it does not."""
     if kind.spec.model_only:
         return f"real programs aren't affected by {EFFECTS_OF_FAULTS[kind]}"
