@@ -69,9 +69,9 @@ class GatewayInspection:
         return self._log.skipped_s
 
     @property
-    def spared(self) -> int:
+    def elided(self) -> int:
         """Requests that this run of the gateway has logged one by one, without sending them."""
-        return self._log.spared
+        return self._log.elided
 
     @property
     def outdated_total(self) -> int:

@@ -82,8 +82,9 @@ _AT_ONCE = 100
 #: Attempt, with its fields in the order of ``ATTEMPT``.
 Row: TypeAlias = tuple[int, int, int, int, float, float, int, int, bool]
 
-#: Attempt that is not sent: its client, the numbers of VM and entry, outcome, epoch and latency.
-Spared: TypeAlias = tuple[int, int, int, int, int, float]
+#: Attempt that is not sent because its outcome is sure: its client, the numbers of VM and entry,
+#: outcome, epoch and latency.
+ElidedAttempt: TypeAlias = tuple[int, int, int, int, int, float]
 
 
 class FollowedGroup(NamedTuple):
@@ -121,7 +122,7 @@ class ClientLog:
         #: Quiet time whose requests were counted since the log was opened.
         self.skipped_s = 0.0
         #: Number of attempts that were logged without being sent, since the log was opened.
-        self.spared = 0
+        self.elided = 0
         self._fresh: list[Row] = []  # not in the array yet, since adding single rows is slow
 
     @staticmethod
@@ -217,14 +218,14 @@ class ClientLog:
         self._fresh.append(attempt)
         self.count += 1
 
-    def add_spared(self, attempts: Sequence[Spared], at_s: float) -> None:
+    def add_elided(self, attempts: Sequence[ElidedAttempt], at_s: float) -> None:
         """Add attempts that were not sent, and so wrote nothing. They end at ``at_s``."""
         session = self.session
         self._fresh += [
             (client, vm, session, number, at_s - latency_s, at_s, outcome, epoch, False)
             for client, vm, number, outcome, epoch, latency_s in attempts
         ]
-        self.spared += len(attempts)
+        self.elided += len(attempts)
         self.count = self._packed + len(self._fresh)
 
     def write(self) -> None:

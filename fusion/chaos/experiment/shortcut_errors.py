@@ -25,7 +25,7 @@ from fusion.chaos.experiment.missing_requests import OF_LATENCY, is_of_requests,
 from fusion.chaos.experiment.spec import Comparison, Condition, Experiment
 from fusion.spec import Datacenter
 
-#: Share of its time limit that a host, a port or an array may delay an answer that is spared.
+#: Share of its time limit that a host, a port or an array may delay an answer that is elided.
 PROMPT = 0.05
 
 #: Share by which a delay may differ between two random draws.

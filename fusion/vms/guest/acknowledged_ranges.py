@@ -79,7 +79,7 @@ class AcknowledgedRanges:
         return AcknowledgedRanges(self.every_s, tuple(_fewer(ranges)))
 
     def _without_repetitions(self, answered: Attempts) -> Attempts:
-        """Leave out spared requests: they acknowledge the last entry again, which adds nothing."""
+        """Leave out elided requests: they acknowledge the last entry again, which adds nothing."""
         before = np.append(self.ranges[-1].last if self.ranges else 0, answered["number"][:-1])
         return answered[answered["number"] != before] if len(answered) else answered
 

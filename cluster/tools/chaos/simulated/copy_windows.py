@@ -16,7 +16,7 @@ _LEAD = 3.0
 class CopyWindows:
     """Each window lasts from the last copy before a fault or an order until a lease after it.
 
-    Skipped and spared requests write no entries, so a shortcut there would hide their loss. A host
+    Skipped and elided requests write no entries, so a shortcut there would hide their loss. A host
     that is cut off can go on writing for as long as its lease. Instants are those of the world.
     """
 

@@ -1,4 +1,4 @@
-"""Shortcuts of a simulated experiment: it skips quiet time, and spares sure requests.
+"""Shortcuts of a simulated experiment: skipping quiet time, and eliding sure requests.
 
 The world says when either is safe. This module adds the cases in which a shortcut would change what
 comes *after* it, and reports what was left out. A run with a close call is repeated exactly.
@@ -19,7 +19,7 @@ from cluster.simulated.world.skipping import skipped_writes
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.observation.observer import Observer
 from cluster.tools.chaos.simulated.copy_windows import CopyWindows
-from cluster.tools.chaos.simulated.spared_answers import (
+from cluster.tools.chaos.simulated.elided_requests import (
     PromptGuests,
     has_prompt_storage,
     may_swap,
@@ -64,8 +64,8 @@ class Shortcuts(TimeSkips):
         if experiment.random_faults or is_copied or _exact_until_s(experiment.faults)[0]:
             self._exact_until_s = math.inf
         #: Instant of the world from which on all requests are sent.
-        self._spares_until_s = math.inf
-        #: Number of faults that are known to leave ``_spares_until_s`` as it is.
+        self._elides_until_s = math.inf
+        #: Number of faults that are known to leave ``_elides_until_s`` as it is.
         self._seen_faults = 0
         #: Whether a host may swap, as of the last change of the records of the VRM.
         self._may_swap = False
@@ -135,7 +135,7 @@ class Shortcuts(TimeSkips):
         return 0.0
 
     def left_out(self, run: Run) -> LeftOut:
-        found = replace(super().left_out(run), spared_requests=self._spared_requests())
+        found = replace(super().left_out(run), spared_requests=self._elided_requests())
         if not (run.looks and (found.skips or found.spared_requests)):
             return found
         datacenter = self._world.datacenter
@@ -163,14 +163,14 @@ class Shortcuts(TimeSkips):
         return True
 
     def _check_space(self, now_s: float) -> None:
-        """Spare no more requests once a datastore could be full in the exact run."""
+        """Elide no more requests once a datastore could be full in the exact run."""
         for name in self._entries.short_datastores(now_s):
             if name not in self._short:
-                self._short[name] = bool(self.taken or self._spared_requests())
-                self._spares_until_s = min(self._spares_until_s, now_s)
+                self._short[name] = bool(self.taken or self._elided_requests())
+                self._elides_until_s = min(self._elides_until_s, now_s)
 
-    def _spared_requests(self) -> int:
-        return sum(each.facts.spared for each in self._gateways if each.facts is not None)
+    def _elided_requests(self) -> int:
+        return sum(each.facts.elided for each in self._gateways if each.facts is not None)
 
     def _spare_requests(self, gateway: Gateway) -> None:
         self._gateways.append(gateway)
@@ -181,9 +181,9 @@ class Shortcuts(TimeSkips):
         """Return whether all requests have to be sent now."""
         world, now_s = self._world, self._world.loop.now_s
         for span in world.faults[self._seen_faults :]:
-            # The effects of such a fault can outlast it, so it ends the sparing for good.
+            # The effects of such a fault can outlast it, so it ends elision for good.
             if not shows_its_victims(span.fault, world.datacenter):
-                self._spares_until_s = min(self._spares_until_s, now_s)
+                self._elides_until_s = min(self._elides_until_s, now_s)
         self._seen_faults = len(world.faults)
         if (records := fingerprint_of_records(world)) != self._records:
             self._records = records
@@ -192,7 +192,7 @@ class Shortcuts(TimeSkips):
         return (
             is_near_change
             or self._may_swap
-            or not self._exact_until_s <= now_s < self._spares_until_s
+            or not self._exact_until_s <= now_s < self._elides_until_s
         )
 
 

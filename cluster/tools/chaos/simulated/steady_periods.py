@@ -31,8 +31,8 @@ class KnownOutcomes(Protocol):
 
     #: Whether clients may leave their usual instants, which can shift an outage by one request.
     rough: bool
-    #: Whether requests that are sure to fail may be spared, too.
-    spares_failures: bool
+    #: Whether requests that are sure to fail may be elided, too.
+    elides_failures: bool
 
     def outcome(self, client: ClientSpec, location: VmLocation) -> RequestOutcome | None:
         """Return the outcome of a request at any time; ``None`` if it depends on the period."""
@@ -110,7 +110,7 @@ class SteadyOutcomes:
             return sure
         if self._recorded.get(location.vm_number) != (location.host, location.epoch):
             return None  # a request that fails makes the gateway learn that
-        may_fail = self._known.spares_failures and client.vm in self._ledger_arrays
+        may_fail = self._known.elides_failures and client.vm in self._ledger_arrays
         if may_fail and self._fails(client.vm, location):
             return RequestOutcome.UNAVAILABLE
         return RequestOutcome.ANSWERED if self._is_answered(client, location) else None

@@ -59,7 +59,7 @@ class TrialMethod(IntEnum):
     """Way in which a case is tried; each takes the shortcuts of the one before it, too."""
 
     EXACT = 0
-    SPARED = 1  # no requests whose outcome is sure
+    ELIDED = 1  # no requests whose outcome is sure
     PACKED = 2  # all hosts in one process, so that heartbeats have other phases
 
 

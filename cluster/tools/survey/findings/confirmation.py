@@ -49,7 +49,7 @@ def _repetitions(survey: Survey, findings: list[Finding]) -> Mapping[Case, Trial
     of_refuted_methods = {
         case: run.quickest for case, each in run.known.items() if each.method > run.quickest
     }
-    close = dict.fromkeys(close_calls(survey), TrialMethod.SPARED)
+    close = dict.fromkeys(close_calls(survey), TrialMethod.ELIDED)
     spots = {
         each.result.case: TrialMethod.EXACT
         for each in findings

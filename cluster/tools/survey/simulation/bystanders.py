@@ -25,7 +25,7 @@ class Bystanders:
 
     VMs and hosts that a failure affects are no bystanders, from the beginning, so that their times
     and entries are those of an exact trial. If it is ``rough``, which is for deaths only, the
-    VMs of hosts and arrays that die are spared too whenever they answer, and requests to those of a
+    VMs of hosts and arrays that die are elided too whenever they answer, and requests to those of a
     dead array count as failed. That can shift an outage by one request.
 
     A VM is *prompt* if nothing in the case can delay its guest or its arrays. It is a *bystander*
@@ -33,7 +33,7 @@ class Bystanders:
     before the trial; the state of the guest is checked at each request.
     """
 
-    spares_failures = True
+    elides_failures = True
 
     def __init__(
         self, world: SimulatedWorld, case: Case, placement: Mapping[str, str], *, rough: bool

@@ -44,7 +44,7 @@ def quickest_method(datacenter: Datacenter) -> TrialMethod:
         # Hosts of one process share their firewalls.
         and not (datacenter.network is not None and any(datacenter.network.firewalls.values()))
     )
-    return TrialMethod.PACKED if packs else TrialMethod.SPARED
+    return TrialMethod.PACKED if packs else TrialMethod.ELIDED
 
 
 def deviation_s(datacenter: Datacenter, method: TrialMethod) -> float:

@@ -168,7 +168,7 @@ class Trial:
             short = self._run(request, worlds, _RunKind.SHORT)
             is_packed = request.method is TrialMethod.PACKED
             if is_packed and depends_on_order(short.result, pinned_vms(self.loaded.datacenter)):
-                request = TrialRequest(request.case, TrialMethod.SPARED)
+                request = TrialRequest(request.case, TrialMethod.ELIDED)
                 short = self._run(request, worlds, _RunKind.SHORT)
         result = short.result
         if _RunKind.LONG_WITHOUT_REPAIR in short.needed_long_runs:
@@ -314,7 +314,7 @@ class _RunMonitor:
             if not (needs_repair and may_repair):
                 self.outages_last = not is_served
                 return True
-            # Clients whose requests are spared have to send again for AWAKE_S before the repair.
+            # Clients whose requests are elided have to send again for AWAKE_S before the repair.
             self._repair_s = self._now_s + AWAKE_S + LOOK_S / 2
             return False
 

@@ -127,7 +127,7 @@ class Trials:
         ):
             restarts = tuple((each.vm, each.to_host) for each in first.recoveries) if first else ()
             return TrialRequest(case, TrialMethod.PACKED, restarts)
-        return TrialRequest(case, min(self.quickest, TrialMethod.SPARED))
+        return TrialRequest(case, min(self.quickest, TrialMethod.ELIDED))
 
     def cells_reached(self, failure: Failure) -> tuple[Cell, ...]:
         """Return the cells that ``failure`` can affect, unless its trial shows that it spreads."""
@@ -176,7 +176,7 @@ class Trials:
             is_pair = len(own.case.failures) > 1
             in_cell = request._replace(case=own.case)
             if request.method is TrialMethod.PACKED and not (is_pair and estate.packs(own.cell)):
-                in_cell = TrialRequest(own.case, TrialMethod.SPARED)
+                in_cell = TrialRequest(own.case, TrialMethod.ELIDED)
             runs[CellRequest(own.cell, in_cell)] = own.delay_s
         return _Plan(request, runs, is_whole)
 

@@ -120,7 +120,7 @@ def _result(survey: Survey) -> SurveyResult:
 def _constant_latencies() -> Iterator[None]:
     """Give each operation of an array its mean service time, and links no jitter.
 
-    Spared requests draw no random numbers, so all others get other latencies than in the exact run.
+    Elided requests draw no random numbers, so all others get other latencies than in the exact run.
     These decide whether a request that is under way at a failure is still answered.
     """
     admit = Channels._admit
@@ -181,11 +181,11 @@ def compare(datacenter: Datacenter, step: int, is_listed: bool) -> None:
     quick, quick_result = _whole(datacenter, step, exact=False)
     exact, exact_result = _whole(datacenter, step, exact=True)
     assert quick.keys() == exact.keys()
-    assert {TrialMethod.SPARED, TrialMethod.PACKED} <= {each.method for each in quick.values()}
+    assert {TrialMethod.ELIDED, TrialMethod.PACKED} <= {each.method for each in quick.values()}
     for case, result in quick.items():
         # With other seeds, a request can meet the end of an outage, and succeed in one run only.
         is_exact = result.method is TrialMethod.EXACT or (
-            is_listed and result.method is TrialMethod.SPARED
+            is_listed and result.method is TrialMethod.ELIDED
         )
         within_s = 0.01 if is_exact else deviation_s(datacenter, result.method)
         assert agree(result, exact[case], within_s), (str(case), result.harms, exact[case].harms)
@@ -210,18 +210,18 @@ def test_a_request_under_way_at_a_failure_differs_only_by_its_random_latency(
 
 
 def compare_a_request_under_way(datacenter: Datacenter) -> None:
-    def spared_and_exact() -> tuple[TrialResult, TrialResult]:
+    def elided_and_exact() -> tuple[TrialResult, TrialResult]:
         with trials(datacenter, "design.yaml", 1) as run:
             survey = _deaths_of_racks(run)
-            [spared] = run.run([survey.alone(survey.classes[-1][0])])
-            assert spared.method is TrialMethod.SPARED
-            assert spared.harms["app"].lost_s > 0
-            [both] = run.repeat({spared.case: TrialMethod.EXACT})
+            [elided] = run.run([survey.alone(survey.classes[-1][0])])
+            assert elided.method is TrialMethod.ELIDED
+            assert elided.harms["app"].lost_s > 0
+            [both] = run.repeat({elided.case: TrialMethod.EXACT})
             return both
 
-    assert agree(*spared_and_exact(), deviation_s(datacenter, TrialMethod.SPARED))
+    assert agree(*elided_and_exact(), deviation_s(datacenter, TrialMethod.ELIDED))
     with _constant_latencies():
-        assert agree(*spared_and_exact(), 1e-6)
+        assert agree(*elided_and_exact(), 1e-6)
 
 
 def _deaths_of_racks(run: Trials) -> Survey:
@@ -266,7 +266,7 @@ def catch_a_difference(datacenter: Datacenter) -> None:
             (harmless, {**harmless.harms, "web": Harm(50.0, stuck=1.0, reason="any web-*")}),
             (harmful, dict.fromkeys(harmful.harms, Harm(0.0))),
         ):
-            run.known[result.case] = replace(result, harms=harms, method=TrialMethod.SPARED)
+            run.known[result.case] = replace(result, harms=harms, method=TrialMethod.ELIDED)
         survey.try_singles()
 
         unconfirmed = surveyed(survey, confirmed_weak_spots(survey, lambda: True)).result
@@ -303,9 +303,9 @@ def test_shortcuts_are_taken_only_where_they_suit(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     plain = _load(tmp_path, "plain")
-    assert quickest_method(plain) is TrialMethod.SPARED
+    assert quickest_method(plain) is TrialMethod.ELIDED
     monkeypatch.setattr(shortcuts, "MANY_PROCESSES", 4)
     assert quickest_method(plain) is TrialMethod.PACKED
-    assert quickest_method(replace(plain, hosts_per_actor=2)) is TrialMethod.SPARED
-    assert quickest_method(replace(plain, heartbeat_interval_s=5.0)) is TrialMethod.SPARED
+    assert quickest_method(replace(plain, hosts_per_actor=2)) is TrialMethod.ELIDED
+    assert quickest_method(replace(plain, heartbeat_interval_s=5.0)) is TrialMethod.ELIDED
     assert quickest_method(datacenter_file.load("two-sites")) is TrialMethod.EXACT

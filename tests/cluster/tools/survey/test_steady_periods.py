@@ -140,7 +140,7 @@ def _try(
 @pytest.mark.parametrize("failure", ["host h1 dies", "host h1 is isolated", "array san-2 dies"])
 def test_clients_of_struck_vms_rest_and_lose_the_same_time(tmp_path: Path, failure: str) -> None:
     datacenter = _load(tmp_path, DESIGN)
-    quick, quick_calls, _ = _try(datacenter, failure, TrialMethod.SPARED)
+    quick, quick_calls, _ = _try(datacenter, failure, TrialMethod.ELIDED)
     exact, exact_calls, _ = _try(datacenter, failure, TrialMethod.EXACT)
     assert quick.harms["db"].lost_s > 20.0
     _check_agreement(quick, exact, 0.02)
@@ -164,7 +164,7 @@ def test_a_trial_does_not_wait_for_a_vm_that_nothing_starts(
 ) -> None:
     own = f"  - {{name: own, flavour: small, initial_host: h2, ha: false, autostart: {autostart}}}"
     datacenter = _load(tmp_path, DESIGN + own)
-    quick, _, quick_s = _try(datacenter, "host h2 dies", TrialMethod.SPARED)
+    quick, _, quick_s = _try(datacenter, "host h2 dies", TrialMethod.ELIDED)
     exact, _, exact_s = _try(datacenter, "host h2 dies", TrialMethod.EXACT)
     _check_agreement(quick, exact, 0.02)
     assert quick.harms["own"].stay_down is not autostart
@@ -177,6 +177,6 @@ def test_a_repair_waits_for_the_takeover_of_a_service(tmp_path: Path) -> None:
   - {name: second, flavour: small, initial_host: h2, ha: false}
 services: [{name: pair, needs: [{any: [first, second], takeover: 40s}]}]
 """
-    result, _, _ = _try(_load(tmp_path, DESIGN + pair), "host h1 is isolated", TrialMethod.SPARED)
+    result, _, _ = _try(_load(tmp_path, DESIGN + pair), "host h1 is isolated", TrialMethod.ELIDED)
     assert result.harms["pair"].stuck == 0
     assert result.harms["pair"].lost_s == pytest.approx(20.0, abs=1.0)

@@ -19,7 +19,7 @@ class PromptGuests:
     """
 
     rough = False
-    spares_failures = False
+    elides_failures = False
 
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
