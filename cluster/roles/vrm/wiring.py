@@ -12,7 +12,7 @@ from cluster.roles.vrm.annotations.service import AnnotationsService
 from cluster.roles.vrm.api.full_names import FullNames
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.api.observation import Observation
-from cluster.roles.vrm.assembly import interfaces, storage
+from cluster.roles.vrm.assembly import entry_points, storage
 from cluster.roles.vrm.assembly.compute import ComputeParts
 from cluster.roles.vrm.assembly.scheduling import SchedulingParts
 from cluster.roles.vrm.core import Core
@@ -98,9 +98,9 @@ class Wiring:
             rules=compute.placer.rules,
             network=compute.networks.switch,
         )
-        self.launch = interfaces.build_launch(core, datacenter.name, compute, start_failures)
+        self.launch = entry_points.build_launch(core, datacenter.name, compute, start_failures)
         core.published.serve(
-            interfaces.build_service(
+            entry_points.build_service(
                 core,
                 datacenter,
                 network,
@@ -113,7 +113,7 @@ class Wiring:
             ),
             AccountsService(AccountStore(store, clock)),
             AnnotationsService(compute.annotations, compute.resync.wait),
-            interfaces.build_registry(
+            entry_points.build_registry(
                 core, compute, self._reports, restarted=self._handle_host_restart
             ),
         )
