@@ -35,21 +35,13 @@ class SnapshotOrders:
     retry_s: float
 
     def __post_init__(self) -> None:
-        self._last: dict[int, Task] = {}  # by number of the VM
         self._hidden: set[int] = set()  # numbers of VMs of which a hidden snapshot is taken
         self._instants = set[int]()
         self._instant_over = Broadcast()
-        self.core.hooks.snapshot_in_order.answer_with(
-            lambda vm_number: self._under_way(vm_number) is not None
-        )
-
-    def _under_way(self, vm_number: int) -> Task | None:
-        task = self._last.get(vm_number)
-        return task if task is not None and not task.ended else None
 
     def check_free(self, vm: Vm) -> None:
         """Raise ``Refused`` while an order about a snapshot of ``vm`` is under way."""
-        task = self._under_way(vm.number)
+        task = self.log.open_task(vm)
         if task is not None:
             raise Refused(
                 f"VM {vm.title} is busy with task {task.id} ({task.kind}); wait for it to finish"
@@ -79,9 +71,8 @@ class SnapshotOrders:
     def open(self, kind: str, snapshot: VmSnapshot, request_id: str) -> Task:
         """Open the task of an order, within the transaction that stores the order."""
         vm, mode = snapshot.vm, str(snapshot.number)
-        task = self._last[vm.number] = self.core.tasks.open(
-            kind, vm.id, vm.name, request_id, mode=mode
-        )
+        task = self.core.tasks.open(kind, vm.id, vm.name, request_id, mode=mode)
+        self.log.note_task(vm, task)
         return task
 
     @contextmanager
@@ -95,7 +86,7 @@ class SnapshotOrders:
 
     def resume(self, vm: Vm, task: Task) -> None:
         """Continue an order from before a restart of the VRM."""
-        self._last[vm.number] = task
+        self.log.note_task(vm, task)
 
     def snapshot_of(self, task: Task) -> VmSnapshot | None:
         """Return the snapshot that ``task`` is about, if it still exists."""
@@ -103,7 +94,7 @@ class SnapshotOrders:
 
     def task_of(self, snapshot: VmSnapshot) -> Task | None:
         """Return the task under way about ``snapshot``."""
-        task = self._under_way(snapshot.vm.number)
+        task = self.log.open_task(snapshot.vm)
         return task if task is not None and self.snapshot_of(task) is snapshot else None
 
     # Requests that cannot be given up

@@ -10,6 +10,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.snapshots.references import ImageReferences
 from cluster.roles.vrm.tasks.table import ColumnCodec, Table
+from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc import convert
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
@@ -89,7 +90,7 @@ class SnapshotLog:
         self._image_epochs: dict[int, int] = {}  # of the last restore of each VM
         self._positions: dict[int, int] = {}  # last snapshot of each VM
         self._snapshots: dict[int, VmSnapshot] = {}
-        self._hooks = core.hooks
+        self._last_tasks: dict[int, Task] = {}  # by number of the VM
         vm = ColumnCodec(["vm_number"], lambda vm: (vm.number,), core.inventory.vms.__getitem__)
         forms = {"vm": vm, "spec": ColumnCodec(["spec"], _stored_spec, _loaded_spec)}
         self._table = Table(core.store, "snapshots", VmSnapshot, forms=forms)
@@ -144,6 +145,17 @@ class SnapshotLog:
         if snapshot.state is not SnapshotState.READY:
             raise Refused(f"{snapshot.title} is {snapshot.state}; wait for that to finish")
         return snapshot
+
+    # Tasks
+
+    def note_task(self, vm: Vm, task: Task) -> None:
+        """Record that ``task`` creates, restores or deletes a snapshot of ``vm``."""
+        self._last_tasks[vm.number] = task
+
+    def open_task(self, vm: Vm) -> Task | None:
+        """Return the task that is working on a snapshot of ``vm``, if any."""
+        task = self._last_tasks.get(vm.number)
+        return task if task is not None and not task.ended else None
 
     # The tree
 
@@ -283,7 +295,7 @@ class SnapshotLog:
         """Delete the records of VMs that are gone."""
         gone = [each for each in self._snapshots.values() if each.vm.deleted]
         for snapshot in gone:
-            if not self._hooks.snapshot_in_order(snapshot.vm.number):  # it may outlast its VM
+            if self.open_task(snapshot.vm) is None:  # a task may outlast its VM
                 del self._snapshots[snapshot.number]
         for table in ("snapshots", "restores", "positions"):
             rows = f"FROM {table} WHERE vm_number NOT IN (SELECT number FROM vms)"
