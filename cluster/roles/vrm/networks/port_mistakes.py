@@ -10,7 +10,6 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.networks.ports import Ports
 from cluster.roles.vrm.tasks.events import Severity
 from fusion.chaos.faults.ports import PortMistake
-from fusion.networks.switching.ports import Port
 
 #: Kind of their rows in the table of changes.
 KIND = "port-mistake"
@@ -26,11 +25,11 @@ class PortMistakes:
         self._core = core
         self._ports = ports
         rows = core.store.read("SELECT name, object FROM network_changes WHERE kind = ?", (KIND,))
-        #: Present mistakes; read-only.
-        self.by_vm: Mapping[str, PortMistake] = {
-            vm: PortMistake(**json.loads(written)) for vm, written in rows
-        }
-        core.hooks.port_in_effect.answer_with(self._altered)
+        ports.mistakes = {vm: PortMistake(**json.loads(written)) for vm, written in rows}
+
+    @property
+    def by_vm(self) -> Mapping[str, PortMistake]:
+        return self._ports.mistakes
 
     def affects(self, vm: str) -> bool:
         """Return whether there is a VM of that name with a mistake that its host has received."""
@@ -52,14 +51,10 @@ class PortMistakes:
                     written = json.dumps(asdict(mistakes[name])).encode()
                     row = (KIND, name, 0, written)
                     store.write("INSERT INTO network_changes VALUES (?, ?, ?, ?)", row)
-            self.by_vm = dict(mistakes)
+            self._ports.mistakes = dict(mistakes)
             self._ports.send_again(vms)
         for vm in vms:
             mistake = mistakes.get(vm.name)
             how = "back to normal" if mistake is None else f"{mistake} by mistake"
             text = f"the ports of VM {vm.title} are {how}"
             self._core.events.emit_about(vm, Severity.INFO, "network.port", text)
-
-    def _altered(self, port: Port) -> Port:
-        mistake = self.by_vm.get(port.vm)
-        return port if mistake is None else mistake.apply_to(port)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 import numpy as np
@@ -17,6 +17,7 @@ from cluster.rpc import networks
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.base.names import suggestion
+from fusion.chaos.faults.ports import PortMistake
 from fusion.errors import InvalidInput, NotFound
 from fusion.networks.switching.ports import Port
 from fusion.networks.vm_cards import card_violations, cards_of, port_violations
@@ -47,7 +48,8 @@ class Ports:
         self._maker = PortMaker(core, configuration, named, release_unused=self._release_unused)
         self.addresses = self._maker.addresses
         self._states_of = states_of
-        self._hooks = core.hooks
+        #: Misconfigurations that faults cause, by VM name. Only ``PortMistakes`` changes them.
+        self.mistakes: Mapping[str, PortMistake] = {}
         self._of_vm: dict[int, tuple[Port, ...]] = {}
         self._unsent: set[int] = set()  # VMs whose hosts have yet to fetch a change
         self._changed: dict[int, int] = {}  # revision of the last change, by VM
@@ -239,12 +241,17 @@ class Ports:
     def _messages(self, vm: Vm) -> list[pb.Port]:
         ports = [(port, cards_of(vm.spec)[port.vnic]) for port in self._of_vm[vm.number]]
         return [
-            networks.port_to_message(self._hooks.port_in_effect(port), vm.number, card)
+            networks.port_to_message(self.with_mistake(port), vm.number, card)
             for port, card in ports
         ]
 
     def _in_effect(self, vm: Vm, port: Port) -> Port:
-        return self._hooks.port_in_effect(replace(port, host=name_of(vm.host)))
+        return self.with_mistake(replace(port, host=name_of(vm.host)))
+
+    def with_mistake(self, port: Port) -> Port:
+        """Return ``port`` as a fault has misconfigured it; unchanged if none has."""
+        mistake = self.mistakes.get(port.vm)
+        return port if mistake is None else mistake.apply_to(port)
 
     # Changes by operators
 

@@ -64,7 +64,7 @@ class ShownPorts:
         """Return the ports of each of ``vms``, as they are in effect, and places of port groups."""
         found = self._switch.ports.of_vms(vms)
         if self._switch.mistakes.by_vm:
-            found = [tuple(map(self._inventory.hooks.port_in_effect, ports)) for ports in found]
+            found = [tuple(map(self._switch.ports.with_mistake, ports)) for ports in found]
         groups = {port.group for ports in found for port in ports}
         return found, {group: self._place(group) for group in groups}
 
