@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.inventory.evacuated import Evacuated
 from cluster.roles.vrm.inventory.failover_log import FailoverLog
 from cluster.roles.vrm.inventory.hooks import Hooks
@@ -26,7 +27,7 @@ from cluster.runtime.clock import Clock
 from fusion.spec import Datacenter
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(eq=False, slots=True)
 class Core:
     """State and services of one run of the VRM, with a ``generation`` above all earlier ones.
 
@@ -53,6 +54,10 @@ class Core:
     hooks: Hooks
     outcomes: Outcomes
     published: Published
+
+    # Each capability replaces its null object while it is built. Read these fields at each call,
+    # because a reference taken during construction may keep the null object.
+    management: Management = field(default_factory=AlwaysUp)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

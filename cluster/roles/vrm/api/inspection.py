@@ -112,7 +112,7 @@ class VrmInspection:
         #: Adds the VRM's services to a server, for readers in the same thread.
         self.register = core.published.register
         #: Returns a clause on why management is down; empty while it is up.
-        self.management_down = core.hooks.management_down
+        self.management_down = core.management.why_down
         #: Recommendations of balancing and power management.
         self.recommendations = self.part(RecommendationLog)
         #: The distributed switch, if there is one; to be read only.

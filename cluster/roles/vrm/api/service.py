@@ -163,8 +163,8 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         status.CopyFrom(self._about)
         status.speed = self._speed()
         status.now_s = self._core.clock.now()
-        status.management_down = self._core.hooks.management_down()
-        status.vrm_vm = self._core.hooks.vrm_vm()
+        status.management_down = self._core.management.why_down()
+        status.vrm_vm = self._core.management.active_vm()
         status.troubled_pools.extend(self._core.hooks.troubled_pools())
         status.copies.extend(self._core.hooks.copy_statuses())
         status.pools_with_witness.extend(self._inventory.datacenter.pools_with_witness)
@@ -199,7 +199,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         answer.wait_changes = self._core.waits.changes
         if (outdated_since_s := self._waits_service.outdated_since_s()) is not None:
             answer.waits_outdated_since_s = outdated_since_s
-        answer.management_down = bool(self._core.hooks.management_down())
+        answer.management_down = bool(self._core.management.why_down())
         # Only a troubled pool, a datastore on the disks of hosts, can block the volumes of a VM.
         if troubled_pools := self._core.hooks.troubled_pools():
             answer.troubled_pools.extend(troubled_pools)
@@ -526,7 +526,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     async def WakeForClient(
         self, request: vrm_pb2.WakeForClientRequest
     ) -> vrm_pb2.WakeForClientReply:
-        if not self._core.hooks.management_down():  # otherwise the gateway asks again
+        if not self._core.management.why_down():  # otherwise the gateway asks again
             self._client_requests.wake(self._inventory.vm(request.vm))
         return vrm_pb2.WakeForClientReply()
 

@@ -73,8 +73,8 @@ class RestartSteps:
 
     def _is_restarted(self, vm: Vm) -> bool:
         """Return False also for a VM that waits for management, whose own VM may come later."""
-        hooks = self.core.hooks
-        awaits_management = hooks.awaits_management(vm) and not hooks.runs_vrm(vm)
+        management = self.core.management
+        awaits_management = management.blocks_restart(vm) and not management.runs_vrm(vm)
         return not (why_given_up(self.core.inventory, vm) or awaits_management)
 
     def _booted_s(self, vm: Vm) -> float:

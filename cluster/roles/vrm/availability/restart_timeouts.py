@@ -84,7 +84,7 @@ class RestartTimeouts:
             return False
         if vm.spec.only_host and not inventory.host(vm.spec.only_host).in_use:
             return False
-        return self.core.hooks.runs_vrm(vm) or not self.core.hooks.awaits_management(vm)
+        return self.core.management.runs_vrm(vm) or not self.core.management.blocks_restart(vm)
 
     def _is_lost(self, vm: Vm) -> bool:
         """Return whether no host runs ``vm``, as far as HA can tell without the array."""

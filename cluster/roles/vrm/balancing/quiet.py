@@ -48,7 +48,7 @@ class QuietBalancing:
         """Expect the next plan if VMs wait for room, and no plan has seen the present state."""
         current, now_s = self._balancer.plans[cluster.name], self._core.clock.now()
         is_outdated = current.planned_s < now_s - conditions.unchanged_s
-        can_plan = not self._core.hooks.management_down()
+        can_plan = not self._core.management.why_down()
         if is_outdated and can_plan and self._balancer.states.waiting.of(cluster.name):
             conditions.expect("DRS is looking for capacity", current.sample_s - now_s)
 

@@ -55,7 +55,7 @@ class Rehearsal:
         self._every_s = sampled_every_s(cluster, balancer.core.interval_s)
         #: Time after a skip in which hosts report their new loads.
         self._lead_s = LEAD * balancer.core.interval_s
-        self._makes_plans = not balancer.core.hooks.management_down()
+        self._makes_plans = not balancer.core.management.why_down()
 
     def effects(self, until_s: float) -> Iterator[tuple[float, bool]]:
         """Yield the instants of samples, each with whether a skip has to end before it."""

@@ -164,7 +164,7 @@ class Hibernation:
 
         Raises ``_NoRoom`` if none has room, and ``Refused`` if admission control needs the room.
         """
-        restores_vrm = self.core.hooks.restores_vrm(vm)
+        restores_vrm = self.core.management.restores_vrm(vm)
         if not restores_vrm and (refused := self._admission.refuse([vm])):
             lasting = self._admission.refuse([vm], with_standby=True)
             why = LackOfRoom(f"VM {vm.title} stays hibernated: {refused[vm.number]}")

@@ -90,7 +90,7 @@ class AutoScaler:
         used = busy_vcpus(specs, self._core.inventory.usage.vms.cpu_demand_mhz[self._number])
         state = self._core.inventory.vm_figures.state[self._number]
         works = state == VM_STATES[VmState.RUNNING]
-        works &= not self._core.hooks.management_down()
+        works &= not self._core.management.why_down()
         loads, wanted = decide(self._loads, used, vcpus, least=least, most=most, now_s=now_s)
         idle = Loads.none(len(vcpus), now_s)  # times begin again for VMs that do not run
         self._loads = Loads(*(np.where(works, *each) for each in zip(loads, idle, strict=True)))

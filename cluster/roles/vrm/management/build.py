@@ -18,7 +18,7 @@ def build(
     manager, hooks = datacenter.manager, core.hooks
     text = "1 while management is down even though the VRM process is running"
     core.published.gauge(
-        "fusion_vrm_management_down", text, lambda: float(bool(hooks.management_down()))
+        "fusion_vrm_management_down", text, lambda: float(bool(core.management.why_down()))
     )
     if manager.needed_for_ha and not manager.vms:
         return
@@ -28,12 +28,4 @@ def build(
     hooks.serving.follow(lambda: core.spawn(switch.run()))
     hooks.check_deletable.follow(vms.check_deletable)
     hooks.add_skip_conditions.follow(vms.add_skip_conditions)
-    hooks.management_down.answer_with(switch.why_down)
-    hooks.vrm_vm.answer_with(vms.active_name)
-    hooks.wait_for_management.answer_with(switch.wait_until_up)
-    hooks.runs_vrm.answer_with(lambda vm: vm.name in manager.vms)
-    hooks.restores_vrm.answer_with(vms.restores_vrm)
-    hooks.is_needed_by_vrm.answer_with(vms.is_needed_by_vrm)
-    if manager.needed_for_ha:
-        hooks.awaits_management.answer_with(switch.is_awaited_by)
-        hooks.management_wait.answer_with(switch.expected_wait)
+    core.management = switch

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
@@ -47,17 +47,15 @@ class ManagerVms:
     def any_works(self) -> bool:
         return any(map(self._works, self.names))
 
-    def restores_vrm(self, vm: Vm) -> bool:
-        """Return whether the VRM can run in ``vm``, and is down until such a VM works."""
-        return vm.name in self.names and bool(self.why_down) and not self.any_works()
+    def is_none_working(self) -> bool:
+        """Return whether the VRM is down until one of its VMs works, so that no takeover helps."""
+        return bool(self.why_down) and not self.any_works()
 
-    def is_needed_by_vrm(self, vm: Vm) -> bool:
-        """Return whether management is down, and its VMs need ``vm`` in order to boot."""
-        if not self.why_down or self.any_works():
-            return False
+    def boot_needs(self) -> Collection[str]:
+        """Return the names of all VMs that the VRM's VMs need in order to boot."""
         by_name = self._core.inventory.catalog.by_name
         present = (each.name for each in self.present())
-        return vm.name in all_needed(present, lambda name: by_name[name].spec.boot_needs, by_name)
+        return all_needed(present, lambda name: by_name[name].spec.boot_needs, by_name)
 
     def update(self) -> None:
         """Notice the loss of the active VM, its return, and the end of a takeover."""

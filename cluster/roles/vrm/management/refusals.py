@@ -55,8 +55,7 @@ class Refusals:
 
     def _is_repair(self, method: str, request: Any) -> bool:
         """Return whether the request can help to bring a VM of the VRM back."""
-        vms = self.switch.vms
-        if not vms.why_down or vms.any_works():
+        if not self.switch.vms.is_none_working():
             return False
         match method:
             case "StartVm" | "StopVm" | "RebootVm" | "ResumeVm" | "WakeVm":
@@ -73,8 +72,8 @@ class Refusals:
 
     def _is_of_vrm(self, vm: Vm | None) -> bool:
         """Return whether the VRM runs in ``vm``, or needs it in order to boot."""
-        vms = self.switch.vms
-        return vm is not None and (vm in vms.present() or vms.is_needed_by_vrm(vm))
+        switch = self.switch
+        return vm is not None and (switch.runs_vrm(vm) or switch.is_needed_by_vrm(vm))
 
     def _is_in_the_way(self, vm: Vm | None) -> bool:
         """Return whether ``vm`` holds room that a VM of the VRM needs."""

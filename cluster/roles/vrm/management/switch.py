@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.interfaces.management import Management
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.management.manager_vms import ManagerVms
@@ -33,7 +34,7 @@ class ManagementFaults:
         return [reason for source in self.sources for reason in source()]
 
 
-class ManagementSwitch:
+class ManagementSwitch(Management):
     """Is on during a fault of management, and while the active VM of the VRM does not work."""
 
     def __init__(
@@ -42,14 +43,13 @@ class ManagementSwitch:
         self._core = core
         self.vms = vms
         self.faults = faults
-        self._restarts = "HA is on hold" if needed_for_ha else "HA keeps working"
+        self._needed_for_ha = needed_for_ha
         #: Whether the last event, also of an earlier run of the VRM, has management down.
         self._announced = bool(active_objects(core.store, KIND))
         #: Wakes the callers of ``wait_until_up``.
         self._returned = Broadcast()
 
     def why_down(self) -> str:
-        """Return a clause with the reason, or nothing while management is up."""
         return next(iter(self.faults.reasons()), self.vms.why_down)
 
     def update(self) -> str:
@@ -58,7 +58,8 @@ class ManagementSwitch:
         why = self.why_down()
         if why and not self._announced:
             self._announced = True
-            text = f"{MANAGEMENT_DOWN}: {why}; changes are refused, and {self._restarts}"
+            restarts = "HA is on hold" if self._needed_for_ha else "HA keeps working"
+            text = f"{MANAGEMENT_DOWN}: {why}; changes are refused, and {restarts}"
             self._core.events.emit(Severity.ERROR, KIND, text)
         elif self._announced and not why:
             self._announced = False
@@ -67,15 +68,24 @@ class ManagementSwitch:
             self._core.hooks.management_returned()
         return why
 
-    def is_awaited_by(self, vm: Vm) -> bool:
-        """Return whether HA cannot restart ``vm`` now."""
-        return bool(self.update()) and not vm.started_by_hand
+    def active_vm(self) -> str:
+        return self.vms.active_name()
 
-    def expected_wait(self, returns_s: Mapping[str, float]) -> Wait | None:
-        """Return the wait of restarts for management, without a VM; None if that stays up.
+    def runs_vrm(self, vm: Vm) -> bool:
+        return vm.name in self.vms.names
 
-        ``returns_s`` has the expected returns of the VRM's VMs that are down.
-        """
+    def restores_vrm(self, vm: Vm) -> bool:
+        return self.runs_vrm(vm) and self.vms.is_none_working()
+
+    def is_needed_by_vrm(self, vm: Vm) -> bool:
+        return self.vms.is_none_working() and vm.name in self.vms.boot_needs()
+
+    def blocks_restart(self, vm: Vm) -> bool:
+        return self._needed_for_ha and bool(self.update()) and not vm.started_by_hand
+
+    def restart_wait(self, returns_s: Mapping[str, float]) -> Wait | None:
+        if not self._needed_for_ha:
+            return None
         outage = self.vms.expected_outage(returns_s)
         from_s, due_s = outage or (FIRST_SEEN, math.inf)
         wait = Wait("", WaitCause.MANAGEMENT, "", from_s, due_s=due_s)

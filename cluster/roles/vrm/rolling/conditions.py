@@ -81,7 +81,7 @@ class RollConditions:
         return next(self._work_under_way(host), "")
 
     def _work_under_way(self, host: Host) -> Iterator[str]:
-        if self.core.hooks.management_down():
+        if self.core.management.why_down():
             yield "management is down"
         if why := why_no_takeover(self.core.inventory, host):
             yield why

@@ -167,7 +167,7 @@ class RollPlanner:
 
     def _takeovers_s(self, hosts: Sequence[Host]) -> Iterator[float]:
         """Yield for how long management is down in the turn of each host."""
-        inventory, active = self.core.inventory, self.core.hooks.vrm_vm()
+        inventory, active = self.core.inventory, self.core.management.active_vm()
         for host in hosts:
             stops_active = any(vm.name == active for vm in vrm_vms_of(inventory, host))
             if stops_active and (others := successors(inventory, host)):

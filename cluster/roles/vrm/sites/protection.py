@@ -89,7 +89,7 @@ class GroupProtection:
 
     def check_managed(self) -> None:
         """Raise ``Refused`` for an order given at the other site while management is down here."""
-        if why := self.core.hooks.management_down():
+        if why := self.core.management.why_down():
             raise Refused(f"at {self.partner.here}, {MANAGEMENT_DOWN}: {why}")
 
     # Groups
@@ -162,7 +162,7 @@ class GroupProtection:
         check_copyable(request.group, vms)
         for vm in vms:
             check_no_program(self.core, vm, NotWithProgram.SITE)
-            if self.core.hooks.runs_vrm(vm):  # nothing could bring it back
+            if self.core.management.runs_vrm(vm):  # nothing could bring it back
                 why = (
                     f"VM {vm.title} runs the VRM, so it must stay at its site; leave it out of "
                     "the group"

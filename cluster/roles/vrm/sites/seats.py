@@ -136,7 +136,7 @@ class SeatExchange:
         For the protocol, the request is then a lost message.
         """
         begins = before.role is SiteRole.SERVING and seat.role is SiteRole.RELEASING
-        return begins and bool(self.core.hooks.management_down())
+        return begins and bool(self.core.management.why_down())
 
     def move(self, group: SiteGroup, seat: GroupSeat, *, by_force: bool = False) -> None:
         """Store another seat of a group with all that follows from it, and state it at once."""

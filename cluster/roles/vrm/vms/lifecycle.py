@@ -176,7 +176,7 @@ class VmLifecycle:
         self.volumes.check_any(vm.spec)
         self.core.hooks.check_startable(vm)
         if self.resync.over:
-            if not self.core.hooks.restores_vrm(vm):
+            if not self.core.management.restores_vrm(vm):
                 self.admission.check(vm.spec)
             why = self.starter.placer.why_not_on(vm, only_on) if only_on is not None else ""
             if why:
@@ -201,7 +201,7 @@ class VmLifecycle:
         """Return whether ``vm`` has a failover that will not start it without an operator."""
         if self._waiting_failover(vm) is None:
             return False
-        return bool(vm.given_up_for) or self.core.hooks.is_needed_by_vrm(vm)
+        return bool(vm.given_up_for) or self.core.management.is_needed_by_vrm(vm)
 
     def _start_after_fencing(self, vm: Vm, request_id: str, only_on: Host | None) -> Task:
         """Start a VM that may have a copy on a lost host, as soon as that is fenced."""

@@ -44,7 +44,7 @@ class VmLifetimes:
             for at_s in sorted({*created, *deleted}):
                 if at_s > self.core.clock.now():
                     await self.core.clock.sleep(at_s - self.core.clock.now())
-                await self.core.hooks.wait_for_management()
+                await self.core.management.wait_until_up()
                 deletions = [work.create_task(self._delete(vm)) for vm in deleted[at_s]]
                 await self._give_time(deletions)  # so that the new VMs can have their room
                 present = [vm for vm in created[at_s] if vm.deleted_s > self.core.clock.now()]

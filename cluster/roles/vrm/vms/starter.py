@@ -164,7 +164,7 @@ class VmStarter:
         no host in use can take.
         """
         vms = (it.vm for it in operations if not self.placer.has_run_before_launch(it.vm))
-        checked = [vm for vm in vms if not self.core.hooks.restores_vrm(vm)]
+        checked = [vm for vm in vms if not self.core.management.restores_vrm(vm)]
         refused = self.admission.refuse(checked)
         lacking = {
             operation: refused[operation.vm.number]
@@ -200,7 +200,7 @@ class VmStarter:
                 decision = self._decision_on(operation) or next(decisions)
                 # Alone, since the decisions for other VMs do not count with it.
                 is_alone = vms == [operation.vm]
-                if decision.host is None and is_alone and self.core.hooks.restores_vrm(vms[0]):
+                if decision.host is None and is_alone and self.core.management.restores_vrm(vms[0]):
                     decision = self.placer.place_as_failover(operation.vm)
                 if decision.host is None:
                     lacking[operation] = decision.why

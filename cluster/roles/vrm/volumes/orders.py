@@ -239,7 +239,7 @@ class VolumeOrders:
 
     async def check_move(self, name: str, datastore: str, earlier: CheckedMoves) -> None:
         """Make the checks of ``migrate`` and of its task, and add the move to ``earlier``."""
-        if why := self.core.hooks.management_down():
+        if why := self.core.management.why_down():
             raise Refused(why)
         found = self.log.find(name)
         vm = found.vm

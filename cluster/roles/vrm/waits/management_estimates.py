@@ -28,17 +28,17 @@ def with_management(
     on_own_host = {
         vm: _on_own_host(vm, plan, waits[vm], hosts)
         for vm, plan in restarted.items()
-        if core.hooks.runs_vrm(vm) and hosts.has_own_host(vm)
+        if core.management.runs_vrm(vm) and hosts.has_own_host(vm)
     }
     returns_s = {}
-    for vm in filter(core.hooks.runs_vrm, waits) if restarted else ():
+    for vm in filter(core.management.runs_vrm, waits) if restarted else ():
         if vm in on_own_host:
             returns_s[vm.name] = _works_from_s(core, restarted[vm], on_own_host[vm])
         elif vm in restarted:
             returns_s[vm.name] = math.inf
         elif own := [wait for wait in waits[vm] if wait.cause is not WaitCause.NO_NETWORK]:
             returns_s[vm.name] = expected_return_s(own)
-    management = core.hooks.management_wait(returns_s) if restarted else None
+    management = core.management.restart_wait(returns_s) if restarted else None
     if management is None:
         return {}
     completed = {}

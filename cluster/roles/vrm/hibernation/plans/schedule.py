@@ -58,7 +58,7 @@ class HibernationSchedule:
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         self._idle.add_skip_conditions(conditions)
-        if not self.core.hooks.management_down():
+        if not self.core.management.why_down():
             conditions.end_within(self._dated_s - self.core.clock.now())
             self.orders.add_skip_conditions(conditions)
 
@@ -72,9 +72,9 @@ class HibernationSchedule:
         self._add_turns()
         await self.resync.wait()  # before, the states of VMs are not certain
         while True:
-            if self.core.hooks.management_down():  # idle times begin again, as loads are not read
+            if self.core.management.why_down():  # idle times begin again, as loads are not read
                 self._idle = IdleVms(self.core.inventory, self.core.interval_s)
-                await self.core.hooks.wait_for_management()
+                await self.core.management.wait_until_up()
             now_s = self.core.clock.now()
             self._add_turns()
             self._add_idle(now_s)
