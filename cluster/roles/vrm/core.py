@@ -5,7 +5,9 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+from cluster.roles.vrm.interfaces.disk_copies import DiskCopies, NoDiskCopies
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
+from cluster.roles.vrm.interfaces.pools import NoPools, Pools
 from cluster.roles.vrm.inventory.evacuated import Evacuated
 from cluster.roles.vrm.inventory.failover_log import FailoverLog
 from cluster.roles.vrm.inventory.hooks import Hooks
@@ -58,6 +60,8 @@ class Core:
     # Each capability replaces its null object while it is built. Read these fields at each call,
     # because a reference taken during construction may keep the null object.
     management: Management = field(default_factory=AlwaysUp)
+    pools: Pools = field(default_factory=NoPools)
+    disk_copies: DiskCopies = field(default_factory=NoDiskCopies)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

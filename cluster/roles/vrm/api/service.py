@@ -165,8 +165,8 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         status.now_s = self._core.clock.now()
         status.management_down = self._core.management.why_down()
         status.vrm_vm = self._core.management.active_vm()
-        status.troubled_pools.extend(self._core.hooks.troubled_pools())
-        status.copies.extend(self._core.hooks.copy_statuses())
+        status.troubled_pools.extend(self._core.pools.troubled())
+        status.copies.extend(self._core.disk_copies.statuses())
         status.pools_with_witness.extend(self._inventory.datacenter.pools_with_witness)
         status.clusters.extend(self._clusters([]))
         status.hosts.extend(
@@ -201,11 +201,11 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
             answer.waits_outdated_since_s = outdated_since_s
         answer.management_down = bool(self._core.management.why_down())
         # Only a troubled pool, a datastore on the disks of hosts, can block the volumes of a VM.
-        if troubled_pools := self._core.hooks.troubled_pools():
+        if troubled_pools := self._core.pools.troubled():
             answer.troubled_pools.extend(troubled_pools)
             vms = self._inventory.vms.values()
             answer.blocked_vm.extend(row for row, vm in enumerate(vms) if vm.is_blocked)
-        answer.copies.extend(self._core.hooks.copy_statuses())
+        answer.copies.extend(self._core.disk_copies.statuses())
         answer.events = self._core.events.last
         return answer
 

@@ -101,7 +101,7 @@ class LocalPlaces:
             return "was removed with its disks"
         if not host.reachable:
             return f"is {host.state}"
-        is_served = all(map(self.core.hooks.is_served, self.catalog.local_to[name]))
+        is_served = all(map(self.core.pools.is_served, self.catalog.local_to[name]))
         return "" if is_served else "has no working disks"
 
     def _is_on_standby(self, name: str) -> bool:

@@ -5,33 +5,30 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.interfaces.disk_copies import DiskCopies
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.rpc.v1.pools_pb2 import CopyStatus
 from cluster.runtime.clock import calendar_s
 from fusion.storage.local_copies import Replicas
 
 
-def publish_copies(core: Core, replicas: Replicas) -> None:
-    def statuses() -> list[CopyStatus]:
-        return list(_statuses(core, replicas))
-
-    core.hooks.copy_statuses.answer_with(statuses)
+def publish_copies(core: Core, copies: DiskCopies) -> None:
     core.published.gauge(
         "fusion_datastore_copy_age_seconds",
         "Worst-case data loss, as time, if a VM on a replicated local datastore restarted from "
         "its copy",
-        lambda: {each.datastore: each.age_s for each in statuses() if each.oldest_vm},
+        lambda: {each.datastore: each.age_s for each in copies.statuses() if each.oldest_vm},
         "datastore",
     )
     core.published.gauge(
         "fusion_datastore_uncopied_vms",
         "VMs on a replicated local datastore that have no copy on any other host",
-        lambda: {each.datastore: each.uncopied_vms for each in statuses()},
+        lambda: {each.datastore: each.uncopied_vms for each in copies.statuses()},
         "datastore",
     )
 
 
-def _statuses(core: Core, replicas: Replicas) -> Iterator[CopyStatus]:
+def copy_statuses(core: Core, replicas: Replicas) -> Iterator[CopyStatus]:
     vms_of: dict[str, list[Vm]] = {}
     for vm in core.inventory.vms.values():
         first = vm.spec.volumes[0].datastore if vm.spec.volumes else ""

@@ -176,7 +176,7 @@ class DatacenterResume:
     async def _wait_for_pools(self, vm: Vm) -> None:
         """Give the hosts of the pools that block ``vm`` the time to return as well."""
         core, power = self.core, self.availability.host_power
-        await core.hooks.read_pools(vm.spec.arrays)
+        await core.pools.refresh(vm.spec.arrays)
         if not self._is_blocked(vm):
             return
         for host in [each for each in core.inventory.hosts if each.incarnation > each.ended]:

@@ -141,7 +141,7 @@ class RollProcedure:
         host, limit = self.roll.host, _WaitLimit(self.core)
         while True:
             self._check_stop()
-            await self.core.hooks.read_pools(self.hosts.pools.pools_of(host))
+            await self.core.pools.refresh(self.hosts.pools.pools_of(host))
             doubt = self.conditions.doubt(host.spec.cluster) or self.conditions.pool_doubt(host)
             doubt = doubt or self.conditions.vrm_doubt(host)
             if not (reason := doubt or self.conditions.work_under_way(host)):

@@ -107,7 +107,7 @@ class GroupCopies:
 
     def lost_vms(self, group: str) -> list[str]:
         """Return the VMs whose copies here were lost with the disks of hosts."""
-        if not self.core.hooks.troubled_pools() or self.is_served(group):
+        if not self.core.pools.troubled() or self.is_served(group):
             return []
         copy = self.newest(group)
         return [vm.name for vm in (copy.vms if copy else ()) if vm.has_lost_volume]

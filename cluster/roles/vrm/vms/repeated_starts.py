@@ -127,7 +127,7 @@ class RepeatedStarts:
         This has no task, which would fail if the host went away again meanwhile.
         """
         core, vm = self.core, start.vm
-        await core.hooks.read_pools(vm.spec.arrays)
+        await core.pools.refresh(vm.spec.arrays)
         while start.is_due():
             if array := await self.probes.first_silent(vm):
                 await self._wait_for_array(start, array)

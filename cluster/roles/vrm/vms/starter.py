@@ -100,7 +100,7 @@ class VmStarter:
                     operation.only_on = self.core.inventory.host(operation.vm.spec.pinned_to)
                 self.core.inventory.vm_states.set_desired(operation.vm, Desired.RUNNING)
         await self.resync.wait()
-        await self.core.hooks.read_pools(it for each in operations for it in each.vm.spec.arrays)
+        await self.core.pools.refresh(it for each in operations for it in each.vm.spec.arrays)
         if any(operation.vm.unserved for operation in operations):
             async with asyncio.TaskGroup() as starts:
                 async for served in self._when_served(operations, failures):

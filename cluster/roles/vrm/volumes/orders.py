@@ -257,7 +257,7 @@ class VolumeOrders:
             self._checked("", VolumeSpec(datastore, "", DEFAULT_VOLUME_BYTES, thin=True), None)
         except FusionError:
             return False
-        return self.core.hooks.is_served(datastore)
+        return self.core.pools.is_served(datastore)
 
     def _checked_target(
         self, found: FoundVolume, datastore: str, vm_spec: VmSpec | None = None

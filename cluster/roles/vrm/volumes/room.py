@@ -70,9 +70,9 @@ class Room:
 
     def check_served(self, found: FoundVolume, datastore: str) -> None:
         """Check that disks of hosts serve both ends of a copy. A stall or a block may pass."""
-        hooks = self.core.hooks
-        if condition := hooks.volume_conditions().get((found.spec.array, str(found.id))):
+        pools = self.core.pools
+        if condition := pools.volume_conditions().get((found.spec.array, str(found.id))):
             error = Refused if condition == Condition.LOST else ArrayUnavailable
             raise error(f"{found.id} on datastore {found.spec.datastore} is {condition}")
-        if not hooks.is_served(datastore):
+        if not pools.is_served(datastore):
             raise ArrayUnavailable(f"datastore {datastore} is stalled or blocked")

@@ -199,7 +199,7 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
             _entry(volume, uses.get(volume.spec.array, {}), self.volumes.labels.of(volume.id))
             for volume in found
         ]
-        conditions = self.core.hooks.volume_conditions()
+        conditions = self.core.pools.volume_conditions()
         for volume, entry in zip(found, entries, strict=True):
             entry.condition = conditions.get((entry.array, entry.id), "")
             self._add_load(volume, entry)

@@ -14,6 +14,7 @@ import pytest
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.fencing import Fencing
 from cluster.roles.vrm.availability.restart_delays import RestartDelays
+from cluster.roles.vrm.interfaces.disk_copies import NoDiskCopies
 from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.simulated.time.clock import SimulatedClock
@@ -91,7 +92,7 @@ class Bench:
         core.clock.now = lambda: 200.0
         core.store.counter = lambda _, at_first=0: at_first
         core.inventory.datacenter.manager.vms = ()
-        core.hooks.read_copies = AsyncMock()
+        core.disk_copies = NoDiskCopies()
         core.migrations.active = core.failovers.open_for = lambda _: None
         core.failovers.start.return_value = core.failovers.of_task.return_value = self.failover
         core.failovers.succeed.side_effect = self._step("running")
