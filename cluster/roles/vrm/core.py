@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from cluster.roles.vrm.interfaces.disk_copies import DiskCopies, NoDiskCopies
+from cluster.roles.vrm.interfaces.linked_clones import LinkedClones, NoLinkedClones
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
 from cluster.roles.vrm.inventory.evacuated import Evacuated
@@ -62,6 +63,7 @@ class Core:
     management: Management = field(default_factory=AlwaysUp)
     pools: Pools = field(default_factory=NoPools)
     disk_copies: DiskCopies = field(default_factory=NoDiskCopies)
+    linked_clones: LinkedClones = field(default_factory=NoLinkedClones)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

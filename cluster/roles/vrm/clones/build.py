@@ -8,6 +8,7 @@ from cluster.roles.vrm.clones.clients import CloneArrays
 from cluster.roles.vrm.clones.clones import Clones
 from cluster.roles.vrm.clones.copying import CloneVolumes
 from cluster.roles.vrm.clones.images import Images
+from cluster.roles.vrm.clones.links import CloneLinks
 from cluster.roles.vrm.clones.parts import CloneParts
 from cluster.roles.vrm.clones.procedure import CloneProcedure
 from cluster.roles.vrm.clones.service import ClonesService, TemplatesService
@@ -55,8 +56,6 @@ def build(
     core.hooks.check_deletable.follow(images.check_deletable)
     core.hooks.vm_deleted.follow(templates.forget)
     core.hooks.volumes_gone.follow(images.release_deleted)
-    core.hooks.is_linked.answer_with(images.is_linked)
-    core.hooks.has_linked_clones.answer_with(images.has_linked_clones)
     clone_arrays = CloneArrays(network, limit_s=retry_s)
     updates = CloneUpdates(
         core,
@@ -66,8 +65,7 @@ def build(
         clones=clone_arrays,
         arrays=agents.arrays,
     )
-    core.hooks.needs_preparation.answer_with(updates.is_outdated)
-    core.hooks.prepare.answer_with(updates.update)
+    core.linked_clones = CloneLinks(images, updates)
     procedure = CloneProcedure(
         core,
         log=log,

@@ -31,7 +31,7 @@ class ImageOrderClient(AgentClient):
             order=order.id,
             image_epoch=order.epoch,
             domain=self._domain(order.vm, order.epoch_after),
-            linked=self.core.hooks.is_linked(order.vm),
+            linked=self.core.linked_clones.is_linked(order.vm),
         )
         await self._call(order.place, lambda stub: stub.WakeVm, request, changes_owner=True)
 

@@ -37,6 +37,7 @@ class MigrationPlanner:
     def __init__(self, core: Core, *, placer: Placer, disks: MigratingDisks) -> None:
         self.disks = disks
         self._with_disks: Collection[Vm] = ()
+        self._core = core
         self._inventory = core.inventory
         self._placer = placer
         self.rules = placer.rules
@@ -277,8 +278,8 @@ class MigrationPlanner:
 
     def facts(self, vm: Vm) -> VmFacts:
         held = _FROZEN.get(vm.held, "") if vm.state is VmState.PAUSED else ""
-        hooks = self._inventory.hooks
-        shares = bool(vm.spec.local_host) and (hooks.is_linked(vm) or hooks.has_linked_clones(vm))
+        links = self._core.linked_clones
+        shares = bool(vm.spec.local_host) and (links.is_linked(vm) or links.has_linked_clones(vm))
         return VmFacts(
             vm.number,
             vm.spec,

@@ -270,15 +270,14 @@ class VmStarter:
         failures.append(StartFailure(operation.vm, reason, superseded=True))
         return False
 
-    async def _prepare(
+    async def _update_clones(
         self, group: list[VmOperation], failures: list[StartFailure]
     ) -> list[VmOperation]:
-        """Prepare the VMs that need it; return the operations without those that failed."""
-        wanted = [
-            operation for operation in group if self.core.hooks.needs_preparation(operation.vm)
-        ]
-        refused = await self.core.hooks.prepare(wanted) if wanted else {}
-        for operation in wanted:
+        """Update outdated linked clones; return the operations without those that failed."""
+        clones = self.core.linked_clones
+        outdated = [operation for operation in group if clones.is_outdated(operation.vm)]
+        refused = await clones.update(outdated) if outdated else {}
+        for operation in outdated:
             if operation.vm.number in refused:
                 self.core.operations.undo(operation)
                 failures.append(StartFailure(operation.vm, refused[operation.vm.number]))
@@ -291,7 +290,7 @@ class VmStarter:
     async def _start_on(
         self, host: Host, group: list[VmOperation], failures: list[StartFailure]
     ) -> None:
-        group = await self._prepare(group, failures)
+        group = await self._update_clones(group, failures)
         if group:
             await self._send(host, group, failures)
 

@@ -120,7 +120,7 @@ class VolumeChecks:
 
     def _reads_image(self, volume: FoundVolume, vm: Vm) -> bool:
         """Return whether ``volume`` may read the image of a linked clone."""
-        return not volume.spec.attachment and self.core.hooks.is_linked(vm)
+        return not volume.spec.attachment and self.core.linked_clones.is_linked(vm)
 
     def _check_unlinkable(self, vm: Vm) -> None:
         """Check that the volumes of a linked clone can get copies of what they read."""

@@ -53,8 +53,8 @@ class MoveChecks:
 
     def check_without_links(self, vm: Vm, before: VolumeSpec, after: VolumeSpec) -> None:
         """Check that a move between two hosts separates no linked clone from its image."""
-        hooks = self.checks.core.hooks
-        if before.host and after.host and (hooks.is_linked(vm) or hooks.has_linked_clones(vm)):
+        links = self.checks.core.linked_clones
+        if before.host and after.host and (links.is_linked(vm) or links.has_linked_clones(vm)):
             raise Refused(blocked_by(ObstacleKind.DISKS, why_linked(vm.spec)))
 
     def _check_state(self, vm: Vm, array: str) -> None:
