@@ -9,6 +9,8 @@ from cluster.roles.vrm.interfaces.disk_copies import DiskCopies, NoDiskCopies
 from cluster.roles.vrm.interfaces.linked_clones import LinkedClones, NoLinkedClones
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
+from cluster.roles.vrm.interfaces.swap_files import NoSwapFiles, SwapFiles
+from cluster.roles.vrm.interfaces.volumes import NoVolumes, Volumes
 from cluster.roles.vrm.inventory.evacuated import Evacuated
 from cluster.roles.vrm.inventory.failover_log import FailoverLog
 from cluster.roles.vrm.inventory.hooks import Hooks
@@ -64,6 +66,8 @@ class Core:
     pools: Pools = field(default_factory=NoPools)
     disk_copies: DiskCopies = field(default_factory=NoDiskCopies)
     linked_clones: LinkedClones = field(default_factory=NoLinkedClones)
+    volumes: Volumes = field(default_factory=NoVolumes)
+    swap_files: SwapFiles = field(default_factory=NoSwapFiles)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

@@ -68,7 +68,7 @@ class CloneUpdates:
         vm, template = start.vm, self.templates.followed_by(start.vm)
         if template is None:
             return None
-        if self.snapshots.of_vm(vm) or self.core.hooks.has_volume_snapshots(vm):
+        if self.snapshots.of_vm(vm) or self.core.volumes.has_snapshots(vm):
             why = "it has snapshots, which wouldn't match the new image"
             text = f"VM {vm.title} is still using an older image of template {template.name}: {why}"
             self.core.events.emit_about(vm, Severity.WARNING, IMAGE, text, task=start.task)

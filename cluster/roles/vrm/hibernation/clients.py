@@ -25,7 +25,7 @@ class ImageOrderClient(AgentClient):
 
     async def wake(self, order: ImageOrder) -> None:
         """Have the host of ``order`` reserve room and read the image."""
-        for error in (await self.core.hooks.take_swap_files([order.vm])).values():
+        for error in (await self.core.swap_files.allocate([order.vm])).values():
             raise error
         request = agent_pb2.WakeVmRequest(
             order=order.id,

@@ -84,7 +84,7 @@ class HostMembership:
                     f"VMs are pinned to host {name} ({some_of(pinned)}); delete them first",
                 )
             )
-        if volumes := self.core.hooks.local_volumes(name):
+        if volumes := self.core.volumes.local_titles(name):
             raise Refused(
                 blocked_by(
                     ObstacleKind.DISKS,

@@ -266,7 +266,7 @@ class VmConfiguration:
         changed = stated_fields(before, vm.spec)
         try:
             if unreserved_bytes(vm.spec) > unreserved_bytes(before):
-                for lack in (await self.core.hooks.take_swap_files([vm])).values():
+                for lack in (await self.core.swap_files.allocate([vm])).values():
                     raise lack
             await self._send(vm)
         except FusionError as error:

@@ -147,7 +147,7 @@ class VmVolumes:
             if not self._to_delete[array]:
                 await self._deletion_added.wait()
                 continue
-            is_detaching = self.core.hooks.is_detaching
+            is_detaching = self.core.volumes.is_detaching
             doomed = [each for each in self._to_delete[array] if not is_detaching(array, each)]
             numbers = doomed[:AT_ONCE]
             if not numbers:

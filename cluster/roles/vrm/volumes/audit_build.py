@@ -24,6 +24,7 @@ def build_audit(
     swap_files = None
     if names and any(cluster.memory_overcommit for cluster in datacenter.clusters):
         swap_files = VmSwapFiles(core, SwapArrays(network, core.generation, limit_s), names)
+        core.swap_files = swap_files
     arrays, published = AuditArrays(network, limit_s), core.published
     published.serve(
         VolumeAudit(

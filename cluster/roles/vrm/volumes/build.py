@@ -15,6 +15,7 @@ from cluster.roles.vrm.volumes.audit_build import build_audit
 from cluster.roles.vrm.volumes.checks import VolumeChecks
 from cluster.roles.vrm.volumes.clients import VolumeArrays, VolumeHosts
 from cluster.roles.vrm.volumes.copies import VolumeCopies
+from cluster.roles.vrm.volumes.facade import VolumesFacade
 from cluster.roles.vrm.volumes.labels import VolumeLabels
 from cluster.roles.vrm.volumes.limits import VolumeLimits
 from cluster.roles.vrm.volumes.move_build import build_evacuations, build_live_moves
@@ -61,14 +62,11 @@ def build(
     """
     log = VolumeLog(core)
     snapshot_log = VolumeSnapshotLog(core, log)
-    core.hooks.is_detaching.answer_with(log.is_moving)
-    core.hooks.local_volumes.answer_with(log.titles_on)
     hosts = VolumeHosts(core, network=network, seed=datacenter.seed, lost=lost)
     arrays = VolumeArrays(network, limit_s=datacenter.renewal_s, transfer_s=datacenter.lease_s)
     repetition = Repetition(core, retry_s=datacenter.renewal_s)
     checks = VolumeChecks(core, volumes=log, snapshots=images, volume_snapshots=snapshot_log)
     core.hooks.check_deletable.follow(checks.check_vm_deletable)
-    core.hooks.has_volume_snapshots.answer_with(checks.has_snapshots)
     plugging = VolumePlugging(core, hosts)
     shared_arrays = SharedArrays(network, limit_s=datacenter.renewal_s)
     procedure = VolumeProcedure(
@@ -103,6 +101,7 @@ def build(
         procedure=procedure,
     )
     live = build_live_moves(core, datacenter, network, lost=lost, speed=speed)
+    core.volumes = VolumesFacade(log, checks, live)
     room = Room(core, arrays=arrays, datastores=agents.arrays)
     moves = VolumeMoves(
         core,

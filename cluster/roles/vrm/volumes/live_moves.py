@@ -65,7 +65,6 @@ class LiveMoves:
         self._undecided: dict[Vm, _Undecided] = {}
         #: Longest pause of a guest that a host has reported.
         self.longest_pause_s = 0.0
-        self.core.hooks.settle_volumes.answer_with(self.settle)
 
     def reserve(self, order: MoveOrder, vm: Vm, host: Host) -> MoveOrder:
         """Return ``order`` with its host and epochs, within the transaction that stores it."""

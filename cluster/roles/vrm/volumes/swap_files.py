@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 
 from cluster.roles.vrm.agents.array_client import ArrayCalls, ArrayUnavailable
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.interfaces.swap_files import SwapFiles
 from cluster.roles.vrm.inventory.holds import Hold
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.events import Severity
@@ -70,7 +71,7 @@ class _Array:
     changed: asyncio.Event = field(default_factory=asyncio.Event)
 
 
-class VmSwapFiles:
+class VmSwapFiles(SwapFiles):
     """Brings the swap files on each array in line with the inventory, one request at a time."""
 
     def __init__(self, core: Core, client: SwapArrays, arrays: Iterable[str]) -> None:
@@ -79,7 +80,6 @@ class VmSwapFiles:
         self._arrays = {name: _Array(name) for name in arrays}
         self._warned: set[int] = set()  # numbers of VMs
         hooks = core.hooks
-        hooks.take_swap_files.answer_with(self.take)
         hooks.vms_specified.follow(self._note)
         for event in (hooks.vm_placed, hooks.vm_deleted):
             event.follow(lambda vm: self._note([vm]))
@@ -103,8 +103,7 @@ class VmSwapFiles:
         """Number of running VMs whose files find no room where they should be."""
         return len(self._warned)
 
-    async def take(self, vms: Sequence[Vm]) -> dict[int, FusionError]:
-        """Take room for VMs that have a host; return the errors of those that get none."""
+    async def allocate(self, vms: Sequence[Vm]) -> dict[int, FusionError]:
         lacking = [vm for vm in vms if not self._has_enough(vm)]
         self._note(lacking)
         rounds = {name: self._next_round(name) for name in dict.fromkeys(map(_home, lacking))}

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import AsyncMock, MagicMock, Mock
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
@@ -15,6 +15,7 @@ from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.fencing import Fencing
 from cluster.roles.vrm.availability.restart_delays import RestartDelays
 from cluster.roles.vrm.interfaces.disk_copies import NoDiskCopies
+from cluster.roles.vrm.interfaces.volumes import NoVolumes
 from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.simulated.time.clock import SimulatedClock
@@ -48,7 +49,7 @@ def fencing_with(*answers: float | None) -> tuple[Fencing, list[tuple[float, str
             raise FusionError("no answer")
         return dict.fromkeys(epochs, remaining_s)
 
-    core = Mock(clock=clock, spawn=asyncio.create_task, hooks=AsyncMock())
+    core = Mock(clock=clock, spawn=asyncio.create_task, volumes=NoVolumes())
     return Fencing(core, arrays=Mock(fence=fence), retry_s=2.0), calls
 
 
