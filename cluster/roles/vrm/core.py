@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from cluster.roles.vrm.interfaces.disk_copies import DiskCopies, NoDiskCopies
+from cluster.roles.vrm.interfaces.guest_clusters import GuestClusters, NoGuestClusters
 from cluster.roles.vrm.interfaces.linked_clones import LinkedClones, NoLinkedClones
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
@@ -68,6 +69,7 @@ class Core:
     linked_clones: LinkedClones = field(default_factory=NoLinkedClones)
     volumes: Volumes = field(default_factory=NoVolumes)
     swap_files: SwapFiles = field(default_factory=NoSwapFiles)
+    guest_clusters: GuestClusters = field(default_factory=NoGuestClusters)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

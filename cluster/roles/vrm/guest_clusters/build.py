@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.guest_clusters.alarms import ClusterAlarms
+from cluster.roles.vrm.guest_clusters.member_starts import MemberStarts
 from cluster.roles.vrm.guest_clusters.service import GuestClustersService
 from cluster.roles.vrm.guest_clusters.volumes import ClusterVolumes
 from cluster.roles.vrm.guest_clusters.watch import ClusterWatch
@@ -22,11 +23,10 @@ def build(core: Core, datacenter: LaunchedDatacenter, network: Network) -> None:
     if not clusters:
         return
     volumes = ClusterVolumes(core, clusters, published.part(SharedVolumes))
-    core.hooks.equip.answer_with(volumes.equip)
     core.hooks.check_startable.follow(volumes.check_startable)
     alarms = ClusterAlarms(core, watch)
+    core.guest_clusters = MemberStarts(volumes, alarms)
     core.hooks.serving.follow(lambda: core.spawn(alarms.keep_watch()))
-    core.hooks.wait_until_serving.answer_with(alarms.wait_until_active)
     # Prometheus gives the label "role" to each process.
     text = "Guest cluster members by role"
     published.gauge("fusion_guest_cluster_members", text, watch.members, "guest_cluster", "state")

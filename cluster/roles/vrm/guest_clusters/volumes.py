@@ -21,7 +21,7 @@ class ClusterVolumes:
     clusters: Sequence[GuestClusterSpec]
     volumes: SharedVolumes
 
-    async def equip(self, vms: Sequence[Vm]) -> dict[int, str]:
+    async def attach(self, vms: Sequence[Vm]) -> dict[int, str]:
         """Give the members among ``vms`` their volume; return the reasons for failures."""
         named, refusals = {vm.name: vm for vm in vms}, dict[int, str]()
         for cluster in self.clusters:

@@ -142,7 +142,7 @@ class DatacenterResume:
             if entry.paused and self._is_to_pause(vm, task):
                 await self.vms.lifecycle.pause_for(vm, task)
             else:
-                await self.core.hooks.wait_until_serving(vm)
+                await self.core.guest_clusters.wait_until_active(vm)
         self.core.store.write("DELETE FROM resumed_vms WHERE vm_number = ?", (vm.number,))
         del self._entries[vm]
         entry.done.set()

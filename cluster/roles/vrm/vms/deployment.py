@@ -103,7 +103,7 @@ class GroupDeployment:
         try:
             refused = await self.volumes.create(vms)
             created = [vm for vm in vms if vm.number not in refused]  # the others are deleted
-            refused |= await self.core.hooks.equip(created)
+            refused |= await self.core.guest_clusters.attach_volumes(created)
             await self._group_start.settle(created)
         finally:
             for vm in launching:
