@@ -10,6 +10,7 @@ from cluster.roles.vrm.interfaces.guest_clusters import GuestClusters, NoGuestCl
 from cluster.roles.vrm.interfaces.linked_clones import LinkedClones, NoLinkedClones
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
+from cluster.roles.vrm.interfaces.resume import NoResume, Resume
 from cluster.roles.vrm.interfaces.swap_files import NoSwapFiles, SwapFiles
 from cluster.roles.vrm.interfaces.volumes import NoVolumes, Volumes
 from cluster.roles.vrm.inventory.evacuated import Evacuated
@@ -70,6 +71,7 @@ class Core:
     volumes: Volumes = field(default_factory=NoVolumes)
     swap_files: SwapFiles = field(default_factory=NoSwapFiles)
     guest_clusters: GuestClusters = field(default_factory=NoGuestClusters)
+    resume: Resume = field(default_factory=NoResume)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

@@ -511,7 +511,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
             # The host of a VM that wakes does not have it yet. Clients wait for a VM without a
             # host, so they count no failure while the datacenter resumes from a saved state.
             is_in_image = bool(vm.image_epoch)  # it is hibernated, or wakes
-            is_resuming = self._inventory.hooks.is_being_resumed(vm)
+            is_resuming = self._core.resume.is_resuming(vm)
             host = None if is_in_image or is_resuming else vm.host
             reply.vm_number.append(vm.number)
             reply.host.append(name_of(host))

@@ -126,6 +126,7 @@ def build_launch(
         launching=compute.placer.rules.launching,
     )
     resume = DatacenterResume(core, name, vms=compute.vms, availability=compute.availability)
+    core.resume = resume
     if resume.is_new or resume.under_way:
         compute.resync.extend()
     return DatacenterLaunch(

@@ -29,7 +29,7 @@ class VmStateResolver:
 
         UNKNOWN means that the host stays silent, and that no failover takes the VM.
         """
-        await self.core.hooks.wait_until_resumed(vm)
+        await self.core.resume.wait_for(vm)
         return await self.reported_state(vm)
 
     async def reported_state(self, vm: Vm) -> VmState:

@@ -124,7 +124,7 @@ class ClusterAlarms:
     def _forms(self, condition: Condition) -> bool:
         """Return whether the members may still be booting for the first time."""
         name, now_s = condition.cluster.name, self._core.clock.now()
-        resumed_s = self._core.hooks.resumed_until_s()
+        resumed_s = self._core.resume.last_active_s()
         if condition.state is State.REDUNDANT:
             self._formed.add(name)
         if resumed_s and now_s < resumed_s + FORMING_S and name not in self._formed:

@@ -165,7 +165,7 @@ class Evacuation:
         await self.resync.wait()  # after a restart of the VRM
         await self.host_power.wait_until_ready(host)
         for vm in [it for it in self.core.inventory.workloads_on(host) if it.spec.local_host]:
-            await self.core.hooks.wait_until_resumed(vm)  # it boots here, and moves only then
+            await self.core.resume.wait_for(vm)  # it boots here, and moves only then
         attempts = 0
         while True:
             stay, missing = await self._attempt(host, task)

@@ -103,7 +103,7 @@ class HostVms:
     async def _start(self, vm: Vm) -> None:
         core = self.core
         await self.lifecycle.resync.wait()
-        await core.hooks.wait_until_resumed(vm)
+        await core.resume.wait_for(vm)
         host = core.inventory.host(vm.spec.pinned_to)
         start = PendingStart(vm, host, partial(self._is_due, vm), core.clock.now())
         refusal = await self.starts.carry_out(start)

@@ -115,7 +115,7 @@ class ManagerVms:
         core, name = self._core, self.active_name()
         vm = core.inventory.vm_named(name)
         if vm is not None and vm.has_booted:
-            return core.hooks.is_being_resumed(vm)
+            return core.resume.is_resuming(vm)
         if (group := self._groups.get(name)) is None:  # an exported state has it stopped
             return False
         deploying = (task.entity for task in core.tasks.under_way() if task.kind == DEPLOYMENT)

@@ -101,7 +101,7 @@ def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks
     """Offer the services of ``networks``, and those for requests between VMs."""
     switch = networks.switch
     partners = TrafficIndex.of(datacenter.traffic).partners
-    peers = PeersService(core.inventory, switch, partners)
+    peers = PeersService(core, switch, partners)
     if switch is not None:
         core.hooks.ports_of.answer_with(peers.with_peers(switch.sync.ports_for_start))
         core.hooks.is_out_of_sync.answer_with(switch.sync.is_out_of_sync)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
-from cluster.roles.vrm.inventory.inventory import Inventory
+from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm, name_of
 from cluster.roles.vrm.networks.distributed_switch import DistributedSwitch
 from cluster.rpc import networks
@@ -21,12 +21,12 @@ class PeersService(traffic_pb2_grpc.PeersServicer):
 
     def __init__(
         self,
-        inventory: Inventory,
+        core: Core,
         switch: DistributedSwitch | None,
         partners: Mapping[str, Sequence[str]],
     ) -> None:
         """``partners`` are the VMs with which each VM exchanges traffic."""
-        self._inventory = inventory
+        self._core = core
         self._switch = switch
         self._partners = partners
 
@@ -52,7 +52,7 @@ class PeersService(traffic_pb2_grpc.PeersServicer):
 
     def peer(self, name: str) -> pb.Peer:
         """Return the location of the VM ``name``; number 0 if there is none."""
-        vm = self._inventory.known_vm(name)
+        vm = self._core.inventory.known_vm(name)
         if vm is None or self._switch is None:
             return pb.Peer(name=name)
         ports = [networks.port_to_message(port, vm.number) for port in self._switch.ports.of(vm)]
@@ -62,5 +62,5 @@ class PeersService(traffic_pb2_grpc.PeersServicer):
             host=name_of(vm.host),
             epoch=vm.epoch,
             ports=ports,
-            works=vm.has_booted and not self._inventory.hooks.is_being_resumed(vm),
+            works=vm.has_booted and not self._core.resume.is_resuming(vm),
         )

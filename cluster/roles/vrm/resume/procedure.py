@@ -10,6 +10,7 @@ from cluster.roles.vrm.availability.build import AvailabilityParts
 from cluster.roles.vrm.availability.host_power import RETURN_INTERVALS
 from cluster.roles.vrm.availability.pending_losses import awaits_volume
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.interfaces.resume import Resume
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
@@ -35,7 +36,7 @@ class _Entry:
 
 
 @dataclass(eq=False)
-class DatacenterResume:
+class DatacenterResume(Resume):
     """Carries out the resume that the store has on record, if any, as one task.
 
     Each VM stays assigned to its host meanwhile, so that no other takes its room. A migration, a
@@ -67,9 +68,6 @@ class DatacenterResume:
         for vm, entry in self._entries.items():
             vm.awaits_resume, vm.recovering = not entry.started, entry.started
         core.kinds.register(KIND, lambda _: None)  # the launch continues it
-        core.hooks.is_being_resumed.answer_with(self._entries.__contains__)
-        core.hooks.wait_until_resumed.answer_with(self._wait_for)
-        core.hooks.resumed_until_s.answer_with(self._until_s)
 
     @property
     def is_new(self) -> bool:
@@ -104,11 +102,14 @@ class DatacenterResume:
                 for entry in entries:
                     await entry.tried.wait()
 
-    async def _wait_for(self, vm: Vm) -> None:
+    def is_resuming(self, vm: Vm) -> bool:
+        return vm in self._entries
+
+    async def wait_for(self, vm: Vm) -> None:
         if vm in self._entries:
             await self._entries[vm].done.wait()
 
-    def _until_s(self) -> float:
+    def last_active_s(self) -> float:
         return self.core.clock.now() if self.under_way else self._ended_s
 
     # The procedure

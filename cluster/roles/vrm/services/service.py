@@ -92,7 +92,7 @@ class ServiceReportsService(ServiceReportsServicer):
     @unary
     async def ReadReport(self, request: pb.ReadReportRequest) -> pb.ServiceChanges:
         now_s = self._core.clock.now()
-        if 0.0 < now_s <= self._core.hooks.resumed_until_s():
+        if 0.0 < now_s <= self._core.resume.last_active_s():
             raise Refused("the datacenter is still resuming; try again")
         return states_to_message(self._watch.after_last_report(), self._watch.measured_s)
 

@@ -57,7 +57,7 @@ class GroupDeployment:
         self.core.hooks.waives_needs.answer_with(self._waives_needs)
 
     def _waives_needs(self, vm: Vm) -> bool:
-        return vm.group in self._of_launch or self.core.hooks.is_being_resumed(vm)
+        return vm.group in self._of_launch or self.core.resume.is_resuming(vm)
 
     def _mark_recovering(self, task: Task) -> None:
         """Keep the VMs of an interrupted deployment, which the launch continues, to its task."""
