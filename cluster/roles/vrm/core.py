@@ -5,8 +5,10 @@ from __future__ import annotations
 from contextlib import suppress
 from dataclasses import dataclass, field
 
+from cluster.roles.vrm.interfaces.autostarts import Autostarts, NoAutostarts
 from cluster.roles.vrm.interfaces.disk_copies import DiskCopies, NoDiskCopies
 from cluster.roles.vrm.interfaces.guest_clusters import GuestClusters, NoGuestClusters
+from cluster.roles.vrm.interfaces.launch import Launch, NoLaunch
 from cluster.roles.vrm.interfaces.linked_clones import LinkedClones, NoLinkedClones
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
@@ -72,6 +74,8 @@ class Core:
     swap_files: SwapFiles = field(default_factory=NoSwapFiles)
     guest_clusters: GuestClusters = field(default_factory=NoGuestClusters)
     resume: Resume = field(default_factory=NoResume)
+    autostarts: Autostarts = field(default_factory=NoAutostarts)
+    launch: Launch = field(default_factory=NoLaunch)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

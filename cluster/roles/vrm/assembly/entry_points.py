@@ -125,6 +125,7 @@ def build_launch(
         volumes=compute.vms.volumes,
         launching=compute.placer.rules.launching,
     )
+    core.launch = deployment
     resume = DatacenterResume(core, name, vms=compute.vms, availability=compute.availability)
     core.resume = resume
     if resume.is_new or resume.under_way:

@@ -83,6 +83,7 @@ def build(
     repeated_starts = RepeatedStarts(
         core, lifecycle=lifecycle, delays=restarts.delays, probes=probes, given_up=given_up
     )
+    core.autostarts = repeated_starts
     core.published.show(lifecycle, Autostart(core, resync, repeated_starts))
     core.published.gauge(
         "fusion_vrm_vms_to_restart",

@@ -8,6 +8,7 @@ from functools import partial
 
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.interfaces.launch import Launch
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
@@ -33,7 +34,7 @@ class Deployment:
 
 
 @dataclass(eq=False)
-class GroupDeployment:
+class GroupDeployment(Launch):
     """Deploys VM groups, one task each, and adds failed VMs with reasons to ``start_failures``.
 
     VMs are ``launching`` until they can start, so that rules keep room for them beside others.
@@ -54,9 +55,8 @@ class GroupDeployment:
         self.core.kinds.register(KIND, self._mark_recovering)
         #: Groups of the launch that are being deployed.
         self._of_launch: set[str] = set()
-        self.core.hooks.waives_needs.answer_with(self._waives_needs)
 
-    def _waives_needs(self, vm: Vm) -> bool:
+    def waives_boot_needs(self, vm: Vm) -> bool:
         return vm.group in self._of_launch or self.core.resume.is_resuming(vm)
 
     def _mark_recovering(self, task: Task) -> None:

@@ -13,6 +13,7 @@ from cluster.roles.vrm.availability.pending_losses import awaits_volume
 from cluster.roles.vrm.availability.restart_delays import RestartDelays
 from cluster.roles.vrm.availability.restart_plans import plan_of
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.interfaces.autostarts import Autostarts
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
@@ -44,7 +45,7 @@ class PendingStart:
 
 
 @dataclass(eq=False)
-class RepeatedStarts:
+class RepeatedStarts(Autostarts):
     """Tries starts until they succeed. A wait for storage counts as no attempt."""
 
     core: Core
@@ -56,15 +57,13 @@ class RepeatedStarts:
 
     def __post_init__(self) -> None:
         self._pending: dict[Vm, PendingStart] = {}
-        self.core.hooks.awaits_autostart.answer_with(self._is_pending)
-        self.core.hooks.autostarting_hosts.answer_with(self._starting_hosts)
         self.core.hooks.declare_waits.follow(self._declare_waits)
         self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
 
-    def _is_pending(self, vm: Vm) -> bool:
+    def is_pending(self, vm: Vm) -> bool:
         return vm in self._pending and self._pending[vm].is_due()
 
-    def _starting_hosts(self) -> set[Host]:
+    def pending_hosts(self) -> set[Host]:
         return {start.host for start in self._pending.values() if start.is_due()}
 
     def _declare_waits(self, waits: list[Wait]) -> None:

@@ -78,7 +78,7 @@ class HostWaits:
             if fits_nowhere and hosts.booting:
                 hosts = replace(hosts, usable=[])
             absence = self._absence(vm, hosts)
-        is_being_started = plan.starter is Starter.HA or self._core.hooks.awaits_autostart(vm)
+        is_being_started = plan.starter is Starter.HA or self._core.autostarts.is_pending(vm)
         if is_being_started or vm.desired is not Desired.RUNNING:
             return absence
         no_ha = self._without_ha(vm, lost_s)
@@ -133,7 +133,7 @@ class HostWaits:
                 *self._after_resets(vm.spec.cluster)
             )
         is_down = not (hosts.up or hosts.standby)
-        if vm.awaits_host and not self._core.hooks.awaits_autostart(vm):
+        if vm.awaits_host and not self._core.autostarts.is_pending(vm):
             is_down = True  # as in maintenance
         elif not self.is_bound(vm) and hosts.may_report:
             is_down = False

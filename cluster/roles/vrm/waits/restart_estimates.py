@@ -136,7 +136,7 @@ class RestartEstimator:
     def _before_delays(self, vm: Vm, plan: RestartPlan, waits: list[Wait]) -> list[Wait]:
         """Return those of ``waits`` that have to end before the delays of ``plan`` begin."""
         if plan.starter is not Starter.HA:
-            has_host = self.core.hooks.awaits_autostart(vm)
+            has_host = self.core.autostarts.is_pending(vm)
             return [] if has_host else [it for it in waits if it.cause not in _OF_ARRAYS]
         if not _needs_fencing(vm, plan):
             return []

@@ -63,14 +63,14 @@ class VmConditions:
             if is_lost_pair and vm.host is not None and vm.host.reachable:
                 return True
             is_off = vm.host is None and (vm.failing_over or vm.awaits_host or vm.abandoned)
-            return is_off or vm.being_fenced or self._core.hooks.awaits_autostart(vm)
+            return is_off or vm.being_fenced or self._core.autostarts.is_pending(vm)
         if vm.host is not None or not is_shut_down_with_host(self._core, vm):
             return False
         host = self._core.inventory.known_host(vm.last_host)
         if host is None or host.withdrawn:
-            return self._core.hooks.awaits_autostart(vm)
+            return self._core.autostarts.is_pending(vm)
         is_away = not host.reachable or bool(self._boots.awaited_by([host]))
-        return is_away or self._core.hooks.awaits_autostart(vm)
+        return is_away or self._core.autostarts.is_pending(vm)
 
     def _steps_after_order(self, vm: Vm) -> tuple[Step, ...]:
         """Return the steps of a VM that is stopped with a host that is going out of use."""
