@@ -8,13 +8,14 @@ from dataclasses import asdict
 
 from cluster.programs.client import SupervisorClient
 from cluster.runtime.clock import Clock
+from cluster.runtime.program_data import ProgramData
 from fusion.programs.data import DataOrder
 
 #: Time between two looks for an answer. A simulated world cannot wait for a socket.
 _LOOK_S = 0.005
 
 
-class SupervisorData:
+class SupervisorData(ProgramData):
     """Uses its socket within ``outside``."""
 
     def __init__(

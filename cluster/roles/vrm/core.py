@@ -33,6 +33,7 @@ from cluster.roles.vrm.tasks.spawn import Spawn
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.tasks import Tasks
 from cluster.runtime.clock import Clock
+from cluster.runtime.program_data import NoPrograms, ProgramData
 from fusion.spec import Datacenter
 
 
@@ -76,6 +77,7 @@ class Core:
     resume: Resume = field(default_factory=NoResume)
     autostarts: Autostarts = field(default_factory=NoAutostarts)
     launch: Launch = field(default_factory=NoLaunch)
+    program_data: ProgramData = field(default_factory=NoPrograms)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

@@ -6,7 +6,7 @@ from cluster.runtime.program_data import ProgramData
 from fusion.programs.data import DataOrder
 
 
-class WorldData:
+class WorldData(ProgramData):
     """``ProgramData`` that passes everything to its ``owner``, once it has one.
 
     Until then VMs are models, and ``missed`` has the orders, such as those that a resume finishes.

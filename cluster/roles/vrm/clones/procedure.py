@@ -110,7 +110,7 @@ class CloneProcedure:
                     if vm.epoch < SEALED:
                         self.core.inventory.epochs.raise_epoch(vm)
             await self.volumes.seal(clones)
-            await self.core.hooks.follow_data(image.data_order(DataStep.CLONE, clones))
+            await self.core.program_data.carry_out(image.data_order(DataStep.CLONE, clones))
         except FusionError as failure:
             await self._undo(task, clones, str(failure))
             return

@@ -119,7 +119,7 @@ class SnapshotOrders:
         for array in snapshot.vm.spec.arrays:
             await self.insist(snapshot, array, partial(self.arrays.drop, array, snapshot))
         with suppress(FusionError):  # the folder then goes with its VM
-            await self.core.hooks.follow_data(snapshot.data_order(DataStep.DROP))
+            await self.core.program_data.carry_out(snapshot.data_order(DataStep.DROP))
         task = self.task_of(snapshot)
         with self.core.store.transaction():
             self.log.remove(snapshot)

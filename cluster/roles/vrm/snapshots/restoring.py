@@ -128,7 +128,7 @@ class SnapshotRestores:
         return ""
 
     async def _follow_data(self, snapshot: VmSnapshot, step: DataStep) -> None:
-        await self.core.hooks.follow_data(snapshot.data_order(step))
+        await self.core.program_data.carry_out(snapshot.data_order(step))
 
     def _begin(self, snapshot: VmSnapshot, task: Task, *, memory: bool) -> None:
         """Take the VM from its host or its image, and store the epochs of the restore."""

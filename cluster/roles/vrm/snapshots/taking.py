@@ -47,10 +47,10 @@ class SnapshotTaking:
         vm, gaps_s = snapshot.vm, iter(GAPS_S)
         while True:
             try:
-                await self.core.hooks.follow_data(snapshot.data_order(DataStep.EXPECT))
+                await self.core.program_data.carry_out(snapshot.data_order(DataStep.EXPECT))
                 await self._attempt(snapshot, host, task)
                 if snapshot.state is SnapshotState.CREATING:
-                    await self.core.hooks.follow_data(snapshot.data_order(DataStep.TAKE))
+                    await self.core.program_data.carry_out(snapshot.data_order(DataStep.TAKE))
                 return snapshot, f"VM {vm.title} was deleted" if vm.deleted else ""
             except ArraysSlow as slow:
                 reason, gap_s = str(slow), next(gaps_s, None)

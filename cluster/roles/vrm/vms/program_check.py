@@ -13,8 +13,7 @@ from fusion.storage.attached_volumes import is_first
 
 def follow_programs(core: Core, data: ProgramData) -> None:
     """Let the folders of real programs follow their volumes, and refuse what they cannot."""
-    core.hooks.has_program.answer_with(lambda vm: data.has_program(vm.number, vm.name))
-    core.hooks.follow_data.answer_with(data.carry_out)
+    core.program_data = data
     core.hooks.check_member.follow(lambda vm: check_no_program(core, vm, NotWithProgram.SHARE))
     core.hooks.check_startable.follow(lambda vm: _check_settings(core, vm))
 
@@ -29,13 +28,13 @@ def _check_settings(core: Core, vm: Vm) -> None:
 
 def check_no_program(core: Core, vm: Vm, operation: NotWithProgram) -> None:
     """Raise ``Refused`` if ``vm`` has a real program."""
-    if core.hooks.has_program(vm):
+    if core.program_data.has_program(vm.number, vm.name):
         raise Refused(blocked_by(ObstacleKind.SETTING, operation.about(vm.title)))
 
 
 def check_clone_name(core: Core, source: Vm, name: str) -> None:
     """Raise ``InvalidInput`` if a clone would get a program and cannot give it a host name."""
-    if not name.isascii() and core.hooks.has_program(source):
+    if not name.isascii() and core.program_data.has_program(source.number, source.name):
         raise InvalidInput(f"name: {format_invalid_guest_name(name)}")
 
 
