@@ -14,6 +14,7 @@ from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
 from cluster.roles.vrm.interfaces.resume import NoResume, Resume
 from cluster.roles.vrm.interfaces.swap_files import NoSwapFiles, SwapFiles
+from cluster.roles.vrm.interfaces.switch import NoSwitch, Switch
 from cluster.roles.vrm.interfaces.volumes import NoVolumes, Volumes
 from cluster.roles.vrm.inventory.evacuated import Evacuated
 from cluster.roles.vrm.inventory.failover_log import FailoverLog
@@ -78,6 +79,7 @@ class Core:
     autostarts: Autostarts = field(default_factory=NoAutostarts)
     launch: Launch = field(default_factory=NoLaunch)
     program_data: ProgramData = field(default_factory=NoPrograms)
+    switch: Switch = field(default_factory=NoSwitch)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

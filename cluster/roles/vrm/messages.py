@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
+from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.disk_use import NO_DISK_USE
 from cluster.roles.vrm.inventory.failover_log import Failover
 from cluster.roles.vrm.inventory.inventory import Inventory
@@ -33,9 +34,10 @@ _SEVERITY = {severity: vrm_pb2.Severity.Value(f"SEVERITY_{severity.name}") for s
 
 
 def states_answer(
-    inventory: Inventory, now_s: float, generation: int, request: vrm_pb2.GetStatesRequest
+    core: Core, now_s: float, generation: int, request: vrm_pb2.GetStatesRequest
 ) -> vrm_pb2.States:
     """Return the states of all hosts and VMs; names are left out if the client knows them."""
+    inventory = core.inventory
     hosts, vms, records = inventory.host_figures, inventory.vm_figures, [*inventory.vms.values()]
     numbers = np.fromiter(inventory.vms, np.int64, len(records))
     states = vms.state[numbers]
@@ -76,9 +78,9 @@ def states_answer(
             if records[row].holds.barred
         ],
     )
-    if network_changes := inventory.hooks.network_changes():
+    if network_changes := core.switch.change_count():
         answer.network_changes = network_changes
-        out_of_sync = filter(inventory.hooks.is_out_of_sync, present)
+        out_of_sync = filter(core.switch.is_out_of_sync, present)
         answer.out_of_sync_host.extend(host.name for host in out_of_sync)
     if request.with_restarting:
         stopped = _rows(states, VmState.STOPPED)
@@ -96,7 +98,8 @@ def _rows(states: NDArray[Any], state: VmState) -> list[int]:
     return found
 
 
-def host_answer(inventory: Inventory, host: Host) -> vrm_pb2.Host:
+def host_answer(core: Core, host: Host) -> vrm_pb2.Host:
+    inventory = core.inventory
     figures, usage, row = inventory.host_figures, inventory.usage.hosts, host.row
     return vrm_pb2.Host(
         spec=host.message,
@@ -115,7 +118,7 @@ def host_answer(inventory: Inventory, host: Host) -> vrm_pb2.Host:
         storage_less=bool(host.missed),
         standby=host.standby,
         no_quorum=host.lacks_quorum,
-        out_of_sync=inventory.hooks.is_out_of_sync(host),
+        out_of_sync=core.switch.is_out_of_sync(host),
         number=0 if inventory.datacenter.host_history is None else row + 1,
     )
 

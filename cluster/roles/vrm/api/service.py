@@ -170,7 +170,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         status.pools_with_witness.extend(self._inventory.datacenter.pools_with_witness)
         status.clusters.extend(self._clusters([]))
         status.hosts.extend(
-            messages.host_answer(self._inventory, host) for host in self._inventory.present_hosts
+            messages.host_answer(self._core, host) for host in self._inventory.present_hosts
         )
         status.waits.extend(wait_to_message(*each) for each in self._core.waits.open())
         status.services.extend(self._services.present())
@@ -182,7 +182,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         """Return states in columns, with one row for each host or VM, for clients that poll."""
         now_s = self._core.clock.now()
         generation = self._about.vrm_generation
-        answer = messages.states_answer(self._inventory, now_s, generation, request)
+        answer = messages.states_answer(self._core, now_s, generation, request)
         # VMs with high availability that may be lost, and those that are down.
         silent_rows, down_rows = endangered_rows(self._inventory, now_s - self._late_s)
         answer.silent_ha_vm.extend(silent_rows)
@@ -222,7 +222,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
             cluster = self._inventory.cluster(request.cluster).name
             hosts = [host for host in hosts if host.spec.cluster == cluster]
         answer = vrm_pb2.ListHostsAnswer(
-            hosts=[messages.host_answer(self._inventory, host) for host in hosts]
+            hosts=[messages.host_answer(self._core, host) for host in hosts]
         )
         if request.shared_memory:
             await self._shared_memory.add_to_hosts(answer.hosts)

@@ -10,6 +10,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.networks.configuration import NetworkConfiguration
 from cluster.roles.vrm.networks.distributed_switch import DistributedSwitch
+from cluster.roles.vrm.networks.facade import SwitchFacade
 from cluster.roles.vrm.networks.firewalls import Firewalls
 from cluster.roles.vrm.networks.overview import Overview
 from cluster.roles.vrm.networks.peers import PeersService
@@ -103,9 +104,7 @@ def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks
     partners = TrafficIndex.of(datacenter.traffic).partners
     peers = PeersService(core, switch, partners)
     if switch is not None:
-        core.hooks.ports_of.answer_with(peers.with_peers(switch.sync.ports_for_start))
-        core.hooks.is_out_of_sync.answer_with(switch.sync.is_out_of_sync)
-        core.hooks.network_changes.answer_with(lambda: networks.revision() + switch.watch.changes)
+        core.switch = SwitchFacade(switch, peers)
         core.hooks.swept.follow(switch.sync.sweep)
         core.hooks.vm_placed.follow(switch.sync.note_placement)
         core.hooks.look_at_conditions.follow(switch.mirrors.report)

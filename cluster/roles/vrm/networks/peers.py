@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm, name_of
@@ -11,9 +11,6 @@ from cluster.rpc import networks
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import network_pb2, traffic_pb2_grpc
 from cluster.rpc.v1 import traffic_pb2 as pb
-
-#: Returns the ports of a VM for its host.
-PortsOf = Callable[[Vm], network_pb2.VmPorts | None]
 
 
 class PeersService(traffic_pb2_grpc.PeersServicer):
@@ -34,21 +31,15 @@ class PeersService(traffic_pb2_grpc.PeersServicer):
     async def FindPeers(self, request: pb.FindPeersRequest) -> pb.FindPeersResponse:
         return pb.FindPeersResponse(peers=map(self.peer, request.names))
 
-    def with_peers(self, ports_of: PortsOf) -> PortsOf:
-        """Return ``ports_of`` with the locations of its partners for each VM that starts.
+    def add_peers(self, vm: Vm, ports: network_pb2.VmPorts) -> None:
+        """Add the locations of its traffic partners to the ports of a VM that is starting.
 
-        So it finds them, and they learn where it is, even if the VRM dies right afterwards.
+        It then finds them, and they learn where it is, even if the VRM dies right afterwards.
         """
-
-        def ports(vm: Vm) -> network_pb2.VmPorts | None:
-            message = ports_of(vm)
-            if message is not None and vm.name in self._partners:
-                peers = map(self.peer, self._partners[vm.name])
-                state = pb.TrafficState(peers=[peer for peer in peers if peer.host])
-                message.traffic = state.SerializeToString()
-            return message
-
-        return ports if self._partners else ports_of
+        if vm.name in self._partners:
+            peers = map(self.peer, self._partners[vm.name])
+            state = pb.TrafficState(peers=[peer for peer in peers if peer.host])
+            ports.traffic = state.SerializeToString()
 
     def peer(self, name: str) -> pb.Peer:
         """Return the location of the VM ``name``; number 0 if there is none."""
