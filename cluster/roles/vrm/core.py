@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from cluster.roles.vrm.interfaces.autostarts import Autostarts, NoAutostarts
+from cluster.roles.vrm.interfaces.balancing import Balancing, NoBalancing
 from cluster.roles.vrm.interfaces.disk_copies import DiskCopies, NoDiskCopies
 from cluster.roles.vrm.interfaces.guest_clusters import GuestClusters, NoGuestClusters
 from cluster.roles.vrm.interfaces.launch import Launch, NoLaunch
@@ -13,6 +14,7 @@ from cluster.roles.vrm.interfaces.linked_clones import LinkedClones, NoLinkedClo
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
 from cluster.roles.vrm.interfaces.resume import NoResume, Resume
+from cluster.roles.vrm.interfaces.rolling import NoRolling, Rolling
 from cluster.roles.vrm.interfaces.swap_files import NoSwapFiles, SwapFiles
 from cluster.roles.vrm.interfaces.switch import NoSwitch, Switch
 from cluster.roles.vrm.interfaces.volumes import NoVolumes, Volumes
@@ -80,6 +82,8 @@ class Core:
     launch: Launch = field(default_factory=NoLaunch)
     program_data: ProgramData = field(default_factory=NoPrograms)
     switch: Switch = field(default_factory=NoSwitch)
+    balancing: Balancing = field(default_factory=NoBalancing)
+    rolling: Rolling = field(default_factory=NoRolling)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

@@ -19,6 +19,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.fault_tolerance.build import PairParts
 from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
 from cluster.roles.vrm.hosts.operations import HostOperations
+from cluster.roles.vrm.interfaces.balancing import Balancing
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.migration.service import MigrationService
 from cluster.roles.vrm.placement.rule_store import RuleStore
@@ -32,7 +33,7 @@ from fusion.vms.states import VmState
 
 
 @dataclass(eq=False)
-class Execution:
+class Execution(Balancing):
     """Starts the task of each applied recommendation, once those that it depends on are done."""
 
     core: Core
@@ -80,8 +81,7 @@ class Execution:
             if host.name in (record.host, record.destination):
                 self.log.end(record, EXPIRED, f"{host.name} was removed")
 
-    def moves(self) -> dict[Vm, Host]:
-        """Return the destinations of VMs whose migrations are under way, or will be requested."""
+    def planned_moves(self) -> dict[Vm, Host]:
         found = {}
         for record in self.log.applied():
             vm = self.core.inventory.known_vm(record.vm) if record.action == MIGRATE else None

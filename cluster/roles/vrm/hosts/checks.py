@@ -125,7 +125,7 @@ class HostChecks:
         """Return the number of hosts of ``cluster`` in use that neither admission control needs nor
         VMs that wait for a host, or will if a host that is silent turns out to be dead.
         """
-        if self.core.hooks.is_rolled(cluster.name):  # the next evacuation needs the empty host
+        if self.core.rolling.is_under_way(cluster.name):  # the next evacuation needs the empty host
             return 0
         silent = (HostState.DISCONNECTED, HostState.ISOLATED)
         hosts, awaited = self.core.inventory.hosts_of(cluster.name), self.awaited.hosts()

@@ -173,7 +173,7 @@ class RuleStore:
         """Return the VMs of each rule on each host; see ``RuledVms.tenancy``."""
         if not self._vms.index.rules:
             return None
-        return self._vms.tenancy(without, {**self.core.hooks.planned_moves(), **moving})
+        return self._vms.tenancy(without, {**self.core.balancing.planned_moves(), **moving})
 
     def awaited(self) -> list[Vm]:
         """Return the VMs that are kept together with others, are to run, and have no host."""

@@ -42,6 +42,6 @@ def build(
         resync=resync,
     )
     core.kinds.register(ROLL, service.resume, service.cancel)
-    core.hooks.is_rolled.answer_with(log.is_rolled)
+    core.rolling = log
     core.published.serve(service)
     publish_metrics(core, log)

@@ -105,7 +105,7 @@ class RollPlanner:
     def _obstacle(self, host: Host, order: pb.RollOrder) -> str:
         """Return why ``host`` cannot have its turn, whatever VMs it has."""
         cluster = host.spec.cluster
-        if self.core.hooks.is_rolled(cluster):
+        if self.core.rolling.is_under_way(cluster):
             return busy_sentence(cluster)
         if failure := self.conditions.failure(cluster):
             return f"{failure}; cluster {cluster} can't spare a host until that is fixed"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.interfaces.rolling import Rolling
 from cluster.roles.vrm.inventory.migration_log import MOVED
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.tasks.tasks import Task
@@ -111,7 +112,7 @@ class RollRecord:
         turn.throttle_share = highest(shares)
 
 
-class RollLog:
+class RollLog(Rolling):
     """All rolls that are kept."""
 
     def __init__(self, core: Core) -> None:
@@ -149,7 +150,7 @@ class RollLog:
         self.under_way[task] = RollRecord(self._core, task, self._messages[task.number])
         return self.under_way[task]
 
-    def is_rolled(self, cluster: str) -> bool:
+    def is_under_way(self, cluster: str) -> bool:
         return any(cluster in record.clusters for record in self.under_way.values())
 
     def all(self) -> list[pb.Roll]:

@@ -84,7 +84,7 @@ class RollingMaintenance(RollingMaintenanceServicer):
         if plan.obstacles:
             raise Refused(why_refused(plan, self.core.inventory.datacenter))
         for host in self.planner.chosen(order):  # another order may have come meanwhile
-            if self.log.is_rolled(host.spec.cluster):
+            if self.log.is_under_way(host.spec.cluster):
                 raise Refused(busy_sentence(host.spec.cluster))
         record = self.log.add(order, plan)
         self._begin(record)
