@@ -15,6 +15,7 @@ from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
 from cluster.roles.vrm.interfaces.resume import NoResume, Resume
 from cluster.roles.vrm.interfaces.rolling import NoRolling, Rolling
+from cluster.roles.vrm.interfaces.standby_hosts import NoStandbyHosts, StandbyHosts
 from cluster.roles.vrm.interfaces.swap_files import NoSwapFiles, SwapFiles
 from cluster.roles.vrm.interfaces.switch import NoSwitch, Switch
 from cluster.roles.vrm.interfaces.volumes import NoVolumes, Volumes
@@ -84,6 +85,7 @@ class Core:
     switch: Switch = field(default_factory=NoSwitch)
     balancing: Balancing = field(default_factory=NoBalancing)
     rolling: Rolling = field(default_factory=NoRolling)
+    standby_hosts: StandbyHosts = field(default_factory=NoStandbyHosts)
 
     @staticmethod
     def open(datacenter: Datacenter, store: VrmStore, clock: Clock, spawn: Spawn) -> Core:

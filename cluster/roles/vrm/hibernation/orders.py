@@ -201,7 +201,7 @@ class Hibernation:
     def request_room(self, vms: Sequence[Vm]) -> None:
         """Request hosts on standby for those of ``vms`` that no host in use could take."""
         if self.resync.over and (lacking := self.placer.without_host(vms)):
-            self.core.hooks.request_hosts([*lacking])
+            self.core.standby_hosts.make_room([*lacking])
 
     def _request_host(self, vm: Vm) -> Task | None:
         """Request a host for ``vm``; return the task that brings it or its room, if there is one.
@@ -213,7 +213,7 @@ class Hibernation:
         if off and all(host.name in lacking for host in off):
             return None
         waiting = {**self._without_host, vm.number: vm}
-        return self.core.hooks.request_hosts([*waiting.values()]).get(vm.number)
+        return self.core.standby_hosts.make_room([*waiting.values()]).get(vm.number)
 
     async def _wake_later(self, order: ImageOrder, coming: Task | None = None) -> None:
         """Wake a VM once the free resources of all hosts are known, and one of them has room."""

@@ -18,7 +18,7 @@ from cluster.roles.vrm.hosts.membership import HostMembership
 from cluster.roles.vrm.hosts.operations import HostOperations
 from cluster.roles.vrm.hosts.planned_work import PlannedWork
 from cluster.roles.vrm.hosts.shutdown import VmShutdown
-from cluster.roles.vrm.hosts.standby_hosts import StandbyHosts
+from cluster.roles.vrm.hosts.standby_hosts import StandbyRequests
 from cluster.roles.vrm.migration.build import MigrationParts
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.pools.departures import PoolDepartures
@@ -89,16 +89,19 @@ def build(
             core, power=availability.host_power.power, rules=placer.rules, admission=admission
         ),
     )
-    standby = StandbyHosts(
-        core, placer=placer, operations=operations, resync=resync, awaited=awaited
+    standby = core.standby_hosts = StandbyRequests(
+        core,
+        placer=placer,
+        operations=operations,
+        resync=resync,
+        awaited=awaited,
+        reunion=migration.reunion,
     )
     work = PlannedWork(
         core, placer=placer, hosts=operations, migration=migration.service, resync=resync
     )
     core.hooks.restarts_blocked.follow(work.give_way)
-    core.hooks.request_hosts.answer_with(migration.reunion.also_making_room(standby.request))
     core.hooks.reserve_needed.follow(standby.bring_reserve)
-    core.hooks.standby_hosts.answer_with(lambda: standby)
     margins = FailureMargins(core, pools=pools, placer=placer)
     LossTolerance(core, margins=margins, resync=resync, configuration=vms.configuration).publish()
     return operations

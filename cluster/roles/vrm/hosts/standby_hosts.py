@@ -12,7 +12,9 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
 from cluster.roles.vrm.hosts.awaited import AwaitedHosts
 from cluster.roles.vrm.hosts.operations import STANDBY, HostOperations
+from cluster.roles.vrm.interfaces.standby_hosts import StandbyHosts
 from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.migration.reunion import Reunion
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING, Task
@@ -24,18 +26,14 @@ from fusion.policy.rules import NOWHERE
 from fusion.policy.standby_hosts import hosts_for
 from fusion.storage.local_volumes import unbound
 
-_ANY: Mapping[int, Bools] = {}
-
 
 @dataclass(eq=False)
-class StandbyHosts:
+class StandbyRequests(StandbyHosts):
     """Hosts that power management has switched off, or is about to.
 
     VMs without room get them back, as many as they need. A host that boots already counts, with
     room for the VMs that wait for it, so a repeated request switches on another one only after the
     last has failed.
-
-    For some VMs only certain hosts will do: ``among`` has a mask ``[H]`` of them by number.
     """
 
     core: Core
@@ -44,14 +42,13 @@ class StandbyHosts:
     operations: HostOperations
     resync: HostResync
     awaited: AwaitedHosts
+    reunion: Reunion
 
     def available(self) -> Bools:
-        """Return the hosts ``[H]`` that can be had, though they take no VMs now."""
         available: Bools = np.isfinite(self._delays_s())
         return available
 
-    def choose(self, vms: Sequence[Vm], among: Mapping[int, Bools] = _ANY) -> dict[int, Host]:
-        """Return the hosts that ``request`` would bring for ``vms``, by their numbers."""
+    def choose(self, vms: Sequence[Vm], among: Mapping[int, Bools]) -> dict[int, Host]:
         hosts, delay_s = self.core.inventory.hosts, self._delays_s()
         if not (self.resync.over and np.isfinite(delay_s).any()):
             return {}  # until the hosts in use have registered, their room is not known
@@ -67,10 +64,7 @@ class StandbyHosts:
         found = zip(vms, rows.tolist(), strict=True)
         return {vm.number: hosts[row] for vm, row in found if row != NOWHERE}
 
-    def request(self, vms: Sequence[Vm], among: Mapping[int, Bools] = _ANY) -> dict[int, Task]:
-        """Request hosts for ``vms``, by priority; return the tasks that bring them, by the numbers
-        of the VMs. VMs that none of these hosts could take are left out.
-        """
+    def request(self, vms: Sequence[Vm], among: Mapping[int, Bools]) -> dict[int, Task]:
         chosen = self.choose(vms, among)
         wanted: dict[Host, list[Vm]] = {}
         for vm in vms:
@@ -84,6 +78,10 @@ class StandbyHosts:
                 for vm in group:
                     self.awaited.add(vm, host, task)
         return found
+
+    def make_room(self, vms: Sequence[Vm]) -> dict[int, Task]:
+        power_ons = self.request(vms, among={})
+        return power_ons | self.reunion.make_room([vm for vm in vms if vm.number not in power_ons])
 
     def bring_reserve(self, vm: Vm, hosts: Sequence[Host]) -> None:
         """Request ``hosts``, without which ``vm`` leaves too little room for failures."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
 
 from cluster.roles.vrm.availability.resync import HostResync
@@ -35,8 +35,6 @@ ROOM = "vm.makes-room"
 
 WAITS_FOR = "waiting for a host that can take all the VMs that must run together"
 
-#: Requests hosts for VMs that none in use can take; returns the tasks that bring them.
-RequestHosts = Callable[[Sequence[Vm]], Mapping[int, Task]]
 
 #: VMs that an event names at most.
 NAMED = 5
@@ -110,15 +108,6 @@ class Reunion:
             else:
                 stuck |= dict.fromkeys(united)
         return found
-
-    def also_making_room(self, request_hosts: RequestHosts) -> RequestHosts:
-        """Return a request for hosts that also has companions of VMs make room for them."""
-
-        def request(vms: Sequence[Vm]) -> Mapping[int, Task]:
-            found = request_hosts(vms)
-            return {**found, **self.make_room([vm for vm in vms if vm.number not in found])}
-
-        return request
 
     def check_host(self, host: Host, since_s: float) -> None:
         """Call ``check`` for the VMs of all migrations from or to ``host`` since ``since_s``."""

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 import numpy as np
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.hooks import StandbyHosts
+from cluster.roles.vrm.interfaces.standby_hosts import StandbyHosts
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.placement.ruled_vms import NO_MOVES, Moves
@@ -27,9 +27,8 @@ class StandbyDestinations:
     planner: MigrationPlanner
 
     @property
-    def hosts(self) -> StandbyHosts | None:
-        """Hosts on standby, once there are operations on hosts."""
-        return self.core.hooks.standby_hosts()
+    def hosts(self) -> StandbyHosts:
+        return self.core.standby_hosts
 
     def choose(
         self,
@@ -48,9 +47,9 @@ class StandbyDestinations:
 
     def _choose(
         self, vms: Sequence[Vm], named: Host | None, avoided: Collection[str], moving: Moves
-    ) -> dict[int, Host]:
+    ) -> Mapping[int, Host]:
         suitable = self._suitable(vms, named, avoided, moving)
-        if self.hosts is None or not suitable:
+        if not suitable:
             return {}
         return self.hosts.choose([vm for vm in vms if vm.number in suitable], suitable)
 
@@ -59,14 +58,12 @@ class StandbyDestinations:
     ) -> Task | None:
         """Request a host for ``vm``, the ``named`` one if any; return the task that brings it."""
         suitable = self._suitable([vm], named, avoided, NO_MOVES)
-        if self.hosts is None or not suitable:
+        if not suitable:
             return None
         return self.hosts.request([vm], suitable).get(vm.number)
 
     def request_for_all(self, vms: Sequence[Vm]) -> Task | None:
         """Request a host with room for all of ``vms``; return the task that brings it."""
-        if self.hosts is None:
-            return None
         available = self.hosts.available()
         for row in places(available).tolist():
             alone = np.arange(len(available)) == row
@@ -79,8 +76,8 @@ class StandbyDestinations:
         self, vms: Sequence[Vm], named: Host | None, avoided: Collection[str], moving: Moves
     ) -> dict[int, Bools]:
         """Return the masks ``[H]`` of suitable hosts for those of ``vms`` that have any."""
-        available = None if self.hosts is None else self.hosts.available()
-        if available is None or not some(available):
+        available = self.hosts.available()
+        if not some(available):
             return {}
         found = {}
         for vm in vms:

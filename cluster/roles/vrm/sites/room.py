@@ -41,8 +41,7 @@ class GroupRoom:
         core, placer, wanted = self.starter.core, self.starter.placer, [*after, *vms]
         why = self.starter.admission.refuse(wanted, with_standby=True)
         without_host = placer.without_host([vm for vm in wanted if vm.number not in why])
-        standby = core.hooks.standby_hosts()
-        woken = standby.choose([*without_host], {}) if standby and without_host else {}
+        woken = core.standby_hosts.choose([*without_host], {}) if without_host else {}
         why |= {vm.number: text for vm, text in without_host.items() if vm.number not in woken}
         left_bytes = dict(free_bytes)
         for vm in [vm for vm in wanted if vm.number not in why]:

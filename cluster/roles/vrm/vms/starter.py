@@ -241,7 +241,7 @@ class VmStarter:
             return []
         vms = [operation.vm for operation in lacking if operation.only_on is None]
         refused = self.admission.refuse(vms, with_standby=True)
-        found = self.core.hooks.request_hosts([vm for vm in vms if vm.number not in refused])
+        found = self.core.standby_hosts.make_room([vm for vm in vms if vm.number not in refused])
         with self.core.store.transaction():
             for operation, why in lacking.items():
                 if operation.vm.number not in found:
