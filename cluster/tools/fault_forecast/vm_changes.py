@@ -11,7 +11,7 @@ import math
 from dataclasses import dataclass
 
 from cluster.roles.vrm.api.inspection import VrmInspection
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host
 from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation

@@ -3,7 +3,7 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.inventory.holds import Hold
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.trial import STORED_PLAN, stored_datacenter

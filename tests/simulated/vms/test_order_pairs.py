@@ -6,7 +6,7 @@ from itertools import product
 
 import pytest
 
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from tests.simulated.bugs import keeps_holds
 from tests.simulated.bugs.replacing import replaced
 from tests.support.vms.order_pairs import ORDERS, Pair, ordered_together

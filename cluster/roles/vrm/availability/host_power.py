@@ -8,7 +8,7 @@ from dataclasses import KW_ONLY, dataclass
 
 import grpc
 
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.liveness import Liveness
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import FailoverCause

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass
 
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.liveness import among
 from cluster.roles.vrm.availability.pending_losses import restarts_from_copy, why_not_restarted
 from cluster.roles.vrm.availability.storage_heartbeats import last_seen_s

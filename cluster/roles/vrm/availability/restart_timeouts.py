@@ -12,8 +12,8 @@ from collections.abc import Iterator, Set
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.array_probes import ArrayProbes
-from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.given_up_starts import GivenUpStarts
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.pending_losses import why_given_up
 from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
 from cluster.roles.vrm.core import Core

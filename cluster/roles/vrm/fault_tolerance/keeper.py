@@ -41,7 +41,7 @@ from cluster.roles.vrm.agents.agents import Agents
 from cluster.roles.vrm.agents.array_client import HomeArrayClient
 from cluster.roles.vrm.agents.client import AgentUnavailable
 from cluster.roles.vrm.agents.owners import Owners
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.restart_room import RestartRoom
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from cluster.roles.vrm.agents.agents import Agents
 from cluster.roles.vrm.agents.array_client import HomeArrayClient
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hibernation.clients import ImageOrderClient

@@ -16,7 +16,7 @@ from cluster.roles.vrm.agents.array_client import HomeArrayClient
 from cluster.roles.vrm.agents.client import AgentUnavailable
 from cluster.roles.vrm.agents.owners import Owners
 from cluster.roles.vrm.agents.stale_copies import StaleCopies
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hibernation.clients import ImageOrderClient
 from cluster.roles.vrm.inventory.failover_log import FailoverCause, Loss

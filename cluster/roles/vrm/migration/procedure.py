@@ -27,7 +27,7 @@ from enum import Enum, auto
 from cluster.roles.vrm.agents.agents import Agents
 from cluster.roles.vrm.agents.client import PATIENCE, AgentError, AgentUnavailable
 from cluster.roles.vrm.agents.owners import Owners
-from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import FailoverCause, Loss
 from cluster.roles.vrm.inventory.history import UNDER_WAY

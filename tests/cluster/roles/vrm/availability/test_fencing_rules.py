@@ -11,8 +11,8 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.fencing import Fencing
+from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.restart_delays import RestartDelays
 from cluster.roles.vrm.interfaces.disk_copies import NoDiskCopies
 from cluster.roles.vrm.interfaces.volumes import NoVolumes
@@ -172,7 +172,7 @@ def test_the_array_decides_on_a_vm_that_migrates_or_hibernates(
     migrating = Bench()
     migrating.core.migrations.active = Mock()
     assert migrating.lose_host() == ["ask the array"]
-    monkeypatch.setattr("cluster.roles.vrm.availability.failover.image_task", Mock())
+    monkeypatch.setattr("cluster.roles.vrm.availability.high_availability.image_task", Mock())
     assert Bench().lose_host() == ["ask the array"]
 
 
@@ -294,7 +294,7 @@ def test_a_vm_that_was_given_up_stays_lost_after_a_restart_of_the_vrm(
     bench = Bench()
     bench.core.generation, bench.core.inventory.known_vm = generation, {bench.vm.id: bench.vm}.get
     monkeypatch.setattr(
-        "cluster.roles.vrm.availability.failover.active_objects", lambda *_: [bench.vm.id]
+        "cluster.roles.vrm.availability.high_availability.active_objects", lambda *_: [bench.vm.id]
     )
     replace(bench.ha)
     assert bench.vm.loss_count == losses
