@@ -9,9 +9,16 @@ from random import Random
 from tests.support.generated.capabilities import Selection, capabilities, matching
 from tests.support.generated.files import draw_file
 from tests.support.generated.plans import LAST_TASK, Check, Plan, Step
-from tests.support.generated.scripts import draw_script, insert_step, insert_steps_of
+from tests.support.generated.scripts import (
+    draw_rare_steps,
+    draw_script,
+    insert_step,
+    insert_steps_of,
+)
 
 _RESUME, _SHORT_SKIP, _LONG_SKIP = Step(resume=True), Step(skip_s=120), Step(skip_s=2 * 86400)
+#: Long enough to become quiet after most faults, and short enough to be run exactly too.
+_MEDIUM_SKIP = Step(skip_s=300)
 
 #: Sorts of plans: the weight, the check, and the steps beside faults and orders.
 _SORTS = (
@@ -21,7 +28,7 @@ _SORTS = (
     (1, Check.EXPORT, (_RESUME,)),
     (1, Check.RECORD, ()),
     (1, Check.RECORD, (_SHORT_SKIP,)),
-    (1, Check.EXACT_RUN, (_SHORT_SKIP,)),
+    (1, Check.EXACT_RUN, (_MEDIUM_SKIP,)),
     (3, Check.NONE, (_RESUME,)),
     (2, Check.NONE, (_LONG_SKIP,)),
     (1, Check.NONE, (_RESUME, _LONG_SKIP)),
@@ -36,10 +43,13 @@ _FIRST_FAILURES = (
 
 
 #: Shares of the plans that compare several runs with each other.
-_COMPARISONS = {Check.SHORTCUTS: 0.08, Check.TOOLS: 0.03, Check.WATCHERS: 0.03}
+_COMPARISONS = {Check.SHORTCUTS: 0.08, Check.TOOLS: 0.05, Check.WATCHERS: 0.03}
 
 #: Share of the comparisons of shortcuts that have a load peak in quiet time.
 _SHARE_WITH_PEAKS = 0.6
+
+#: Share of the plans that begin with a fault kind or a command that is drawn without weights.
+_SHARE_WITH_RARE_STEPS = 0.6
 
 
 def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
@@ -59,7 +69,10 @@ def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
     selection = Selection("experiment" if check is Check.EXPERIMENT else "library", *traits)
     chosen = [random.choice(matching(pattern)) for pattern in wanted]
     possible = [it for it in chosen if selection.add(it)]
-    script = draw_script(selection, random)
+    # They come first, since the faults of the other steps often get an operation refused.
+    has_rare_steps = not wanted and Random(f"rare {seed}").random() < _SHARE_WITH_RARE_STEPS
+    script = draw_rare_steps(selection, random) if has_rare_steps else []
+    script += draw_script(selection, random)
     for capability in possible:
         insert_steps_of(capability, script, random)
     for step in further_steps:

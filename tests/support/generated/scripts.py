@@ -7,6 +7,7 @@ from dataclasses import replace
 from random import Random
 from typing import Any
 
+from cluster.api.orders.table import COMMANDS
 from fusion.chaos.faults.kinds import FaultKind
 from tests.support.generated.capabilities import Capability, Choices, Selection, capabilities
 from tests.support.generated.plans import LAST_TASK, Step
@@ -21,6 +22,33 @@ def draw_script(selection: Selection, random: Random) -> list[Step]:
     if script and random.random() < 0.3:  # measurements have only just begun then
         script[0] = replace(script[0], after_s=0)
     return script
+
+
+def draw_rare_steps(selection: Selection, random: Random) -> list[Step]:
+    """Return the steps for one fault kind or command, and add their capability to ``selection``.
+
+    All kinds and commands are equally likely here, however few entries of the table have them.
+    """
+    wanted = random.choice([*FaultKind, *COMMANDS])
+    entries = [
+        (capability, steps)
+        for capability in capabilities().values()
+        for steps in _all_steps_of(capability, random)
+        if any(wanted == (step.fault or _command_of(step.order)) for step in steps)
+    ]
+    random.shuffle(entries)
+    return next((steps for capability, steps in entries if selection.add(capability)), [])
+
+
+def _all_steps_of(capability: Capability, random: Random) -> Iterator[list[Step]]:
+    for entry in capability.faults:
+        yield [fault_step(entry, random)]
+    for sequence in capability.orders:
+        yield list(_steps_of(sequence, random))
+
+
+def _command_of(order: str) -> str:
+    return next(name for name in COMMANDS if f"{order} ".startswith(f"{name} "))
 
 
 def insert_step(script: list[Step], step: Step, random: Random) -> None:
