@@ -8,6 +8,7 @@ message, so the run stays the same.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field, replace
@@ -139,7 +140,9 @@ class _Audit:
         return self._search._read_fingerprint(), services
 
     def _read_interventions(self) -> object:
-        injected = [span.ended_s for span in self._world.faults]
+        # A fault begins to heal at its planned end, and has ended once its targets are back.
+        now_s = self._world.loop.now_s
+        injected = [((it.ends_s or math.inf) <= now_s, it.ended_s) for it in self._world.faults]
         return injected, self._search.faults, self._search.orders
 
 
