@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from fusion.chaos.experiment.evidence import ObservedFailover, Run
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.spec import StorageFault
+from fusion.spec import Datacenter, StorageFault
 from tests.support.generated.bounds import DELAYING, disturbed
 from tests.support.generated.findings import Findings
 from tests.support.generated.periods import Period, longest_s, widened, within
@@ -28,7 +28,7 @@ def check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
         for (it, stop), (_, to_s) in zip(stops, possible, strict=True)
         if it.outcome == "running" and (it.has_recovered or to_s < end_s)
     ]
-    if any(it.storage_fault is StorageFault.RESTART for it in truth.world.datacenter.clusters):
+    if _restarts_without_storage(truth.world.datacenter):
         waits = _storage_doubts(truth)  # these also count if they end before a failover
         possible += [_possible_outage(truth, vm, wait) for vm in truth.vms for wait in waits]
     # Long outages of VMs with HA also count if they end without a failover.
@@ -44,6 +44,12 @@ def check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
     if rto_s is not None:
         holds = rto_s <= longest_s(possible) + _ERROR_S
         findings.expect("report.rto.most", holds, f"rto_s is {rto_s}; at most down in {possible}")
+
+
+def _restarts_without_storage(datacenter: Datacenter) -> bool:
+    """Return whether HA may restart VMs that have lost their storage. A vSAN always ends them."""
+    by_setting = any(it.storage_fault is StorageFault.RESTART for it in datacenter.clusters)
+    return by_setting or bool(datacenter.pools_with_witness)
 
 
 def _stops_of(truth: Truth, run: Run, failover: ObservedFailover) -> list[Period]:
