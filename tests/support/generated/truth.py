@@ -101,7 +101,12 @@ class Truth:
             return
         vms = facts._inventory.vms.values()
         running = (vm for vm in vms if vm.desired is Desired.RUNNING and not vm.paused)
-        wanted = (vm.name for vm in running if vm.state not in _GOING_TO_SLEEP)
+        awake = (vm for vm in running if vm.state not in _GOING_TO_SLEEP)
+        # An operator who takes a host out of use also stops the VMs that belong to it.
+        withdrawn = {host.name for host in facts._inventory.hosts if host.withdrawn}
+        wanted = (
+            vm.name for vm in awake if not (vm.stops_with_host and vm.spec.pinned_to in withdrawn)
+        )
         self._wanted_by_site[scene] = frozenset(wanted)
         anywhere = frozenset().union(*self._wanted_by_site.values())
         if anywhere != self._wanted[-1][1]:
