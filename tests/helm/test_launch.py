@@ -33,15 +33,15 @@ class FakeRay:
 
     def __init__(self, counts: Sequence[int]) -> None:
         self._counts = list(counts)
-        self.looks = 0
+        self.samples = 0
         self.left = False
 
     async def join(self, where: RayAddress, namespace: str) -> None:
         assert where == HEAD
 
     async def nodes(self) -> list[object]:
-        count = self._counts[min(self.looks, len(self._counts) - 1)]
-        self.looks += 1
+        count = self._counts[min(self.samples, len(self._counts) - 1)]
+        self.samples += 1
         return [object()] * count
 
     async def leave(self) -> None:
@@ -61,7 +61,7 @@ def wait_for(world: FakeRay, wanted: int, patience_s: float = 60.0) -> None:
 def test_it_waits_for_every_node_and_lets_go_of_ray(capsys: pytest.CaptureFixture[str]) -> None:
     world = FakeRay([1, 1, 2, 3])
     wait_for(world, 3)
-    assert world.looks == 4
+    assert world.samples == 4
     assert world.left
     assert capsys.readouterr().out.splitlines() == [
         "1 of 3 Ray nodes have joined",

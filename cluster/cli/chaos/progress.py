@@ -47,8 +47,8 @@ def progress_text(progress: ExperimentProgress, left: TimeLeft | None = None) ->
     parts = [step_text(progress)]
     if left is not None:
         parts.append(str(left))
-    if progress.look is not None:
-        parts.append(_what_runs(progress.look.values))
+    if progress.sample is not None:
+        parts.append(_what_runs(progress.sample.values))
     parts += [f"{name}: {health.detail}" for name, health in progress.faults.items()]
     return "; ".join(parts)
 

@@ -26,10 +26,10 @@ from fusion.chaos.experiment.spec import Experiment
 _LONG_S = 10.0
 
 #: Least number of intervals between measurements from which a speed is computed.
-_LEAST_LOOKS = 5
+_LEAST_SAMPLES = 5
 
 #: Two measurements that are further apart than so many intervals have skipped time between them.
-_SKIP_LOOKS = 2.0
+_SKIP_SAMPLES = 2.0
 
 
 @dataclass(slots=True)
@@ -55,7 +55,7 @@ class SimulatedProgress:
         epilogue_s: float,
         clock: Callable[[], float] = wall_clock.monotonic,
     ) -> None:
-        self._look_s = experiment.look_s
+        self._sample_every_s = experiment.sample_every_s
         self._status = status
         self._clock = clock
         self._began_s = self._updated_s = clock()
@@ -81,11 +81,13 @@ class SimulatedProgress:
         if progress.phase == SETTLING_PHASE:  # an exact repetition has another speed
             self._pace = _Pace()
         # A control in another process reports no measurements, and at any interval.
-        is_measured = progress.look is not None and progress.of_s > 0
+        is_measured = progress.sample is not None and progress.of_s > 0
         if not is_measured or progress.phase != self._last.phase:
             return
         passed_s = progress.at_s - self._last.at_s
-        simulated_s = self._look_s if passed_s > _SKIP_LOOKS * self._look_s else passed_s
+        simulated_s = (
+            self._sample_every_s if passed_s > _SKIP_SAMPLES * self._sample_every_s else passed_s
+        )
         self._pace.simulated_s += simulated_s
         self._pace.skipped_s += passed_s - simulated_s
         self._pace.real_s += real_s
@@ -98,7 +100,7 @@ class SimulatedProgress:
     def _time_left(self, progress: ExperimentProgress) -> TimeLeft | None:
         """Return the time until the end of the experiment; None if it is unknown."""
         pace = self._pace
-        if not progress.of_s or pace.simulated_s < _LEAST_LOOKS * self._look_s:
+        if not progress.of_s or pace.simulated_s < _LEAST_SAMPLES * self._sample_every_s:
             return None
         rest_of_step_s = max(progress.of_s - progress.at_s, 0.0)
         rest_s = rest_of_step_s + sum(self._steps_to_come.values())

@@ -17,7 +17,7 @@ from cluster.tools.chaos.simulated.calm_watch import NEVER_S
 from cluster.tools.chaos.simulated.settled_datacenter import SettledDatacenter, settled_datacenter
 from cluster.tools.chaos.simulated.unplanned import without_plans
 from cluster.tools.fault_forecast.accounts import accounts_of
-from cluster.tools.fault_forecast.course import CHANCE_S, LOOK_S, FaultCourse
+from cluster.tools.fault_forecast.course import CHANCE_S, SAMPLE_EVERY_S, FaultCourse
 from cluster.tools.fault_forecast.effects import (
     ServiceEffect,
     VmEffect,
@@ -149,12 +149,12 @@ class Attempt:
         planned.append(_planned(NAME, fault, began_s, healed_s))
         steps = tuple(each.before(began_s) for each in orders)
         experiment = Experiment(
-            NAME, "", datacenter.name, NEVER_S, tuple(planned), orders=steps, look_s=LOOK_S
+            NAME, "", datacenter.name, NEVER_S, tuple(planned), orders=steps, look_s=SAMPLE_EVERY_S
         )
 
-        def finished(looks: Sequence[Measurement]) -> bool:
+        def finished(samples: Sequence[Measurement]) -> bool:
             storage.follow()
-            is_finished = course.is_finished(looks)
+            is_finished = course.is_finished(samples)
             replay.follow()
             return is_finished
 

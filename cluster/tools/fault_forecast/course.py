@@ -15,7 +15,7 @@ from fusion.chaos.experiment.service_outages import SERVICE_GAUGE
 from fusion.chaos.faults.parameters import Turns
 
 #: Time between two measurements.
-LOOK_S = 1.0
+SAMPLE_EVERY_S = 1.0
 
 #: Time after which a fault that acts by chance has shown what it does.
 CHANCE_S = 300.0
@@ -64,7 +64,7 @@ class FaultCourse:
     ) -> None:
         self.began_s = began_s
         self.healed_s = healed_s
-        self.skips = ExtrapolatingSkips(world, LOOK_S)
+        self.skips = ExtrapolatingSkips(world, SAMPLE_EVERY_S)
         self._others_end_s = others_end_s
         self._world = world
         self._watch = CalmWatch(world, self.skips)
@@ -80,17 +80,17 @@ class FaultCourse:
         """Clause on the guard that has ended the run; empty if it came to rest."""
         return self._watch.unfinished
 
-    def is_finished(self, looks: Sequence[Measurement]) -> bool:
+    def is_finished(self, samples: Sequence[Measurement]) -> bool:
         """Return whether nothing would happen any more."""
         now_s = self.now_s
-        has_begun = now_s > self.began_s + LOOK_S
-        is_harmed = has_begun and not _is_all_up(looks)
+        has_begun = now_s > self.began_s + SAMPLE_EVERY_S
+        is_harmed = has_begun and not _is_all_up(samples)
         self._watch.guard_s = _CHANCE_GUARD_S if acting_by_chance(self._world) else GUARD_S
         is_calm = self._watch.is_calm(awaits_plans=is_harmed, awaits_late_effects=is_harmed)
         if has_begun and self._has_sampled_chance():
             return True
-        awaits_healing = now_s <= self.healed_s + LOOK_S < math.inf
-        awaits_others = is_harmed and now_s <= self._others_end_s + LOOK_S
+        awaits_healing = now_s <= self.healed_s + SAMPLE_EVERY_S < math.inf
+        awaits_others = is_harmed and now_s <= self._others_end_s + SAMPLE_EVERY_S
         if is_calm and (not has_begun or awaits_healing or awaits_others):
             self.skips.until_s = math.inf  # the timetable ends the skip
             return bool(self.unfinished)
@@ -115,7 +115,7 @@ class FaultCourse:
         chance_left_s = chance_ends_s - self._world.loop.now_s
         rest_s = self.healed_s - self.now_s
         # What follows the end of an earlier fault has to be simulated, and so has a short rest.
-        if rest_s < CHANCE_S or chance_left_s < min(rest_s, HORIZON_S) - LOOK_S:
+        if rest_s < CHANCE_S or chance_left_s < min(rest_s, HORIZON_S) - SAMPLE_EVERY_S:
             return False
         self._rest_s = rest_s
         self._sample_s = sample_s
@@ -123,7 +123,7 @@ class FaultCourse:
         return True
 
 
-def _is_all_up(looks: Sequence[Measurement]) -> bool:
-    values = looks[-1].values
+def _is_all_up(samples: Sequence[Measurement]) -> bool:
+    values = samples[-1].values
     all_run = values.get("vms_running_share", 0.0) == 1.0
-    return all_run and values.get(SERVICE_GAUGE, 1.0) == 1.0 and all_answered(looks, 0.0)
+    return all_run and values.get(SERVICE_GAUGE, 1.0) == 1.0 and all_answered(samples, 0.0)

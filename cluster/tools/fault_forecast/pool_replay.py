@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from cluster.simulated.world.pool_access import SimulatedPools
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.tools.fault_forecast.course import LOOK_S, FaultCourse
+from cluster.tools.fault_forecast.course import SAMPLE_EVERY_S, FaultCourse
 from cluster.tools.fault_forecast.pools import with_states
 from fusion.spec import Datacenter
 from fusion.storage.pool_spec import Condition, PoolState
@@ -45,7 +45,7 @@ class PoolReplay:
             self._has_states = True
             self.pools.impose({name: replace(it, paused=True) for name, it in states.items()})
         until_fault_s = course.began_s - _BEFORE_S - course.now_s
-        if not self._goes_on and until_fault_s < LOOK_S:
+        if not self._goes_on and until_fault_s < SAMPLE_EVERY_S:
             self._goes_on = True
             self.pools.impose(states, until_fault_s)
         if course.now_s < course.healed_s:

@@ -11,7 +11,7 @@ from functools import partial
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.tools.fault_forecast.course import LOOK_S, FaultCourse
+from cluster.tools.fault_forecast.course import SAMPLE_EVERY_S, FaultCourse
 from cluster.tools.fault_forecast.vm_changes import AwaitHa, AwaitHost, Halt, VmChange
 from fusion.availability.guest_record.entries import DownCause
 from fusion.errors import FusionError
@@ -49,11 +49,13 @@ class VmReplay:
     def follow(self) -> None:
         """Schedule the actions of the run's next step, and let no skip pass a later one."""
         now_s, loop, skips = self._course.now_s, self._world.loop, self._course.skips
-        while self._coming and self._coming[0][0] <= now_s + 2 * LOOK_S:
+        while self._coming and self._coming[0][0] <= now_s + 2 * SAMPLE_EVERY_S:
             at_s, action = self._coming.popleft()
             loop.call_later(max(at_s - now_s, 0.0), action, context=self._context_of_vrm())
         if self._coming:
-            skips.until_s = min(skips.until_s, loop.now_s + self._coming[0][0] - now_s - LOOK_S)
+            skips.until_s = min(
+                skips.until_s, loop.now_s + self._coming[0][0] - now_s - SAMPLE_EVERY_S
+            )
         elif len(self.readings) < len(_READINGS):
             skips.until_s = loop.now_s
 

@@ -52,10 +52,12 @@ def close_calls(
 
 def _changes_in_skip(condition: Condition, run: Run, left_out: LeftOut) -> bool:
     """Return whether a gauge holds at one end of a skip, and not at the other."""
-    instants_s = [look.at_s for look in run.looks]
+    instants_s = [sample.at_s for sample in run.samples]
     for from_s, _ in left_out.skips:
         after = bisect_right(instants_s, from_s)
-        values = (look.values.get(key_of(condition)) for look in run.looks[after - 1 : after + 1])
+        values = (
+            sample.values.get(key_of(condition)) for sample in run.samples[after - 1 : after + 1]
+        )
         if len({condition.holds(value) for value in values if value is not None}) > 1:
             return True
     return False
@@ -81,7 +83,7 @@ def _is_near_limit(
 
 
 def _aborts(condition: Condition, run: Run) -> bool:
-    return any(meets_abort_condition(condition, look) for look in run.looks)
+    return any(meets_abort_condition(condition, sample) for sample in run.samples)
 
 
 def _judgements(expectation: Condition, run: Run, error: float) -> set[Judgement]:

@@ -55,18 +55,20 @@ def longest_tolerance_s(experiment: Experiment, datacenter: Datacenter) -> float
     tolerances_s = (each.tolerance_s for each in experiment.hypotheses)
     has_latency = any(each.condition.figure in OF_LATENCY for each in experiment.hypotheses)
     recovery_s = GOOD_REQUESTS * request_s(experiment, datacenter) if has_latency else 0.0
-    return max(tolerances_s, default=0.0) + recovery_s + experiment.look_s
+    return max(tolerances_s, default=0.0) + recovery_s + experiment.sample_every_s
 
 
-def first_tolerance_ends_s(experiment: Experiment, run: Run, looks: Sequence[Measurement]) -> float:
+def first_tolerance_ends_s(
+    experiment: Experiment, run: Run, samples: Sequence[Measurement]
+) -> float:
     """Return when the first open tolerance ends, unless the gauges change; infinite without one."""
-    open_ones = (each for each in experiment.hypotheses if is_tolerating(each, looks, run.faults))
-    return min((tolerated_until_s(each, looks) for each in open_ones), default=math.inf)
+    open_ones = (each for each in experiment.hypotheses if is_tolerating(each, samples, run.faults))
+    return min((tolerated_until_s(each, samples) for each in open_ones), default=math.inf)
 
 
 def is_decided(experiment: Experiment, run: Run) -> bool:
     """Return whether ``run`` has ended early or has failed, so that it needs no epilogue."""
-    if run.aborted or unsteady_hypotheses(experiment, run.looks):
+    if run.aborted or unsteady_hypotheses(experiment, run.samples):
         return True
     return judge(experiment, NO_CONTROL, run).judgement is Judgement.FAIL
 

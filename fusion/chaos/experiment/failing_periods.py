@@ -35,26 +35,26 @@ class FailingPeriod:
 
 
 def failing_periods(
-    condition: Condition, looks: Sequence[Measurement], bad_rows: Container[int] = ()
+    condition: Condition, samples: Sequence[Measurement], bad_rows: Container[int] = ()
 ) -> list[FailingPeriod]:
-    """Return the failures in ``looks``. Those without a value are ignored, except ``bad_rows``."""
+    """Return the failures in ``samples``, ignoring those without a value except ``bad_rows``."""
     key = key_of(condition)
     is_latency = condition.figure in OF_LATENCY
     periods: list[FailingPeriod] = []
     good_requests = 0
-    for row, look in enumerate(looks):
-        value = look.values.get(key)
+    for row, sample in enumerate(samples):
+        value = sample.values.get(key)
         is_bad = row in bad_rows if value is None else not condition.holds(value)
         if is_bad:
-            _add_failure(periods, look.at_s, value, condition.bound)
+            _add_failure(periods, sample.at_s, value, condition.bound)
             good_requests = 0
         elif not (periods and periods[-1].is_open):
             continue
         elif not is_latency:
-            periods[-1].to_s = look.at_s
+            periods[-1].to_s = sample.at_s
             periods[-1].is_open = value is None
         elif value is not None:
-            good_requests += look.answers.get(key, 0)
+            good_requests += sample.answers.get(key, 0)
             periods[-1].is_open = good_requests < GOOD_REQUESTS
     return periods
 

@@ -30,7 +30,7 @@ from fusion.chaos.experiment.missing_requests import (
 )
 from fusion.chaos.experiment.service_outages import (
     SERVICE_GAUGE,
-    exact_looks,
+    exact_samples,
     explain_rare_requests,
     missable_s,
 )
@@ -59,7 +59,7 @@ def unsteady_hypotheses(experiment: Experiment, before: Sequence[Measurement]) -
     Later ones are ignored. A hypothesis without a value does not hold.
     """
     first_s = min((fault.at_s for fault in experiment.faults), default=0.0)
-    early = [look for look in before if look.at_s <= first_s] or list(before[:1])
+    early = [sample for sample in before if sample.at_s <= first_s] or list(before[:1])
     return [
         hypothesis
         for hypothesis in experiment.hypotheses
@@ -68,31 +68,31 @@ def unsteady_hypotheses(experiment: Experiment, before: Sequence[Measurement]) -
 
 
 def is_tolerating(
-    hypothesis: Hypothesis, looks: Sequence[Measurement], faults: Sequence[ObservedFault]
+    hypothesis: Hypothesis, samples: Sequence[Measurement], faults: Sequence[ObservedFault]
 ) -> bool:
-    """Return whether ``hypothesis`` fails at the last of ``looks``, and may yet hold."""
-    last = _at_last(hypothesis, looks)
+    """Return whether ``hypothesis`` fails at the last of ``samples``, and may yet hold."""
+    last = _at_last(hypothesis, samples)
     fails = last.value is not None and not hypothesis.condition.holds(last.value)
-    is_undecided = (fails and not last.failed) or _is_recovering(hypothesis, looks)
+    is_undecided = (fails and not last.failed) or _is_recovering(hypothesis, samples)
     return is_undecided and _covers_end(hypothesis, faults)
 
 
-def _is_recovering(hypothesis: Hypothesis, looks: Sequence[Measurement]) -> bool:
-    """Return whether a latency is good at the last of ``looks``, but only for a few requests."""
+def _is_recovering(hypothesis: Hypothesis, samples: Sequence[Measurement]) -> bool:
+    """Return whether a latency is good at the last of ``samples``, but only for a few requests."""
     condition = hypothesis.condition
     if condition.figure not in OF_LATENCY:
         return False
-    value = _at_last(hypothesis, looks).value
+    value = _at_last(hypothesis, samples).value
     if value is None or not condition.holds(value):
         return False
-    return any(period.is_open for period in failing_periods(condition, looks))
+    return any(period.is_open for period in failing_periods(condition, samples))
 
 
-def tolerated_until_s(hypothesis: Hypothesis, looks: Sequence[Measurement]) -> float:
-    """Return the instant at which the failure at the last of ``looks`` can be decided."""
-    if _is_recovering(hypothesis, looks):
-        return looks[-1].at_s
-    return _at_last(hypothesis, looks).from_s + hypothesis.tolerance_s
+def tolerated_until_s(hypothesis: Hypothesis, samples: Sequence[Measurement]) -> float:
+    """Return the instant at which the failure at the last of ``samples`` can be decided."""
+    if _is_recovering(hypothesis, samples):
+        return samples[-1].at_s
+    return _at_last(hypothesis, samples).from_s + hypothesis.tolerance_s
 
 
 def failing_period(hypothesis: Hypothesis, run: Run) -> tuple[float, float] | None:
@@ -122,11 +122,11 @@ def _recent(key: str) -> int:
     return 1 if key.startswith(SERVICE_GAUGE) else RECENT
 
 
-def _missing(key: str, looks: Sequence[Measurement]) -> set[int]:
-    """Return the rows of ``looks`` without a value of ``key`` that are not single exceptions."""
+def _missing(key: str, samples: Sequence[Measurement]) -> set[int]:
+    """Return the rows of ``samples`` without a value of ``key`` that are not single exceptions."""
     rows, run = set[int](), list[int]()
-    for row, look in enumerate([*looks, None]):
-        if look is not None and key not in look.values:
+    for row, sample in enumerate([*samples, None]):
+        if sample is not None and key not in sample.values:
             run.append(row)
             continue
         if len(run) >= _recent(key):
@@ -139,30 +139,30 @@ def _too_long(hypothesis: Hypothesis, period: FailingPeriod) -> bool:
     return not hypothesis.tolerance_s or period.lasted_s > hypothesis.tolerance_s
 
 
-def _at_last(hypothesis: Hypothesis, looks: Sequence[Measurement]) -> _Found:
-    """Judge by the last of ``looks``. A failure there counts once it exceeds the tolerance."""
+def _at_last(hypothesis: Hypothesis, samples: Sequence[Measurement]) -> _Found:
+    """Judge by the last of ``samples``. A failure there counts once it exceeds the tolerance."""
     key = key_of(hypothesis.condition)
-    values = [look.values[key] for look in looks[-_recent(key) :] if key in look.values]
+    values = [sample.values[key] for sample in samples[-_recent(key) :] if key in sample.values]
     if not values:
         return _Found(None)
     value = values[-1]
     if hypothesis.condition.comparison.holds(value, hypothesis.condition.bound):
         return _Found(False, value)
-    period = failing_periods(hypothesis.condition, looks)[-1]
+    period = failing_periods(hypothesis.condition, samples)[-1]
     return _Found(_too_long(hypothesis, period), value, period.from_s, period.lasted_s)
 
 
-def _throughout(hypothesis: Hypothesis, looks: Sequence[Measurement]) -> _Found:
-    """Judge by all of ``looks``: the longest continuous failure decides. If a period without values
-    could have been one, the result is unknown.
+def _throughout(hypothesis: Hypothesis, samples: Sequence[Measurement]) -> _Found:
+    """Judge by all of ``samples``: the longest continuous failure decides. If a period without
+    values could have been one, the result is unknown.
     """
     key = key_of(hypothesis.condition)
-    values = [look.values[key] for look in looks if key in look.values]
+    values = [sample.values[key] for sample in samples if key in sample.values]
     if not values:
         return _Found(None)
-    longest = _longest(failing_periods(hypothesis.condition, looks))
+    longest = _longest(failing_periods(hypothesis.condition, samples))
     if longest is None or not _too_long(hypothesis, longest):
-        possible = _longest(failing_periods(hypothesis.condition, looks, _missing(key, looks)))
+        possible = _longest(failing_periods(hypothesis.condition, samples, _missing(key, samples)))
         if possible is not None and _too_long(hypothesis, possible):
             return _Found(None, None, possible.from_s, possible.lasted_s)
     if longest is None:
@@ -176,40 +176,40 @@ def _longest(periods: Sequence[FailingPeriod]) -> FailingPeriod | None:
 
 
 def _during_faults(
-    condition: Condition, looks: Sequence[Measurement], faults: Sequence[ObservedFault]
+    condition: Condition, samples: Sequence[Measurement], faults: Sequence[ObservedFault]
 ) -> list[Measurement]:
-    """Return the ``looks`` within ``faults``, and those between two faults that end a failure."""
+    """Return the ``samples`` within ``faults``, and those between two faults that end a failure."""
     key = key_of(condition)
     last_began_s = max((fault.began_s for fault in faults), default=0.0)
     found = []
     has_failed = False
-    for look in looks:
-        holds = key in look.values and condition.holds(look.values[key])
-        if any(fault.began_s <= look.at_s <= fault.ended_s for fault in faults):
-            found.append(look)
-            has_failed |= key in look.values and not holds
-        elif has_failed and holds and look.at_s < last_began_s:
-            found.append(look)
+    for sample in samples:
+        holds = key in sample.values and condition.holds(sample.values[key])
+        if any(fault.began_s <= sample.at_s <= fault.ended_s for fault in faults):
+            found.append(sample)
+            has_failed |= key in sample.values and not holds
+        elif has_failed and holds and sample.at_s < last_began_s:
+            found.append(sample)
     return found
 
 
 def _found(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> _Found:
     """Check ``hypothesis`` in ``run`` at the times of its mode, relative to ``faults``."""
-    is_of_services = hypothesis.condition.figure == SERVICE_GAUGE and run.services and run.looks
+    is_of_services = hypothesis.condition.figure == SERVICE_GAUGE and run.services and run.samples
     if is_of_services and hypothesis.when is not When.START:
-        run = replace(run, looks=exact_looks(run, hypothesis.condition.pattern))
-    fails_at_end = _at_last(replace(hypothesis, tolerance_s=0.0), run.looks).failed is True
+        run = replace(run, looks=exact_samples(run, hypothesis.condition.pattern))
+    fails_at_end = _at_last(replace(hypothesis, tolerance_s=0.0), run.samples).failed is True
     match hypothesis.when:
         case When.START:
             first_s = min((fault.began_s for fault in faults), default=0.0)
-            looks = [look for look in run.looks if look.at_s <= first_s]
-            return _at_last(hypothesis, looks or run.looks[:1])
+            samples = [sample for sample in run.samples if sample.at_s <= first_s]
+            return _at_last(hypothesis, samples or run.samples[:1])
         case When.END | When.EDGE:
-            found = _at_last(hypothesis, run.looks)
+            found = _at_last(hypothesis, run.samples)
         case When.CONTINUOUS:
-            found = _throughout(hypothesis, run.looks)
+            found = _throughout(hypothesis, run.samples)
         case When.ON_CHAOS:
-            during_faults = _during_faults(hypothesis.condition, run.looks, faults)
+            during_faults = _during_faults(hypothesis.condition, run.samples, faults)
             found = _throughout(hypothesis, during_faults)
     return replace(found, fails_at_end=fails_at_end and _covers_end(hypothesis, faults))
 
@@ -254,7 +254,7 @@ def judge_hypothesis(
             missing = missing or run.unrecorded
         # An epilogue has waited for open requests, copies and tolerances.
         if hypothesis.when is not When.START and not run.epilogue_s:
-            last = _at_last(hypothesis, run.looks).value or 0.0
+            last = _at_last(hypothesis, run.samples).value or 0.0
             missing = missing or open_requests(condition, run, last)
             missing = missing or why_copy_ages(condition, run)
             missing = missing or _why_recovery_is_unproved(hypothesis, run)
@@ -284,7 +284,7 @@ def explain_failure(
 
 
 def _why_recovery_is_unproved(hypothesis: Hypothesis, run: Run) -> str:
-    if not (_covers_end(hypothesis, run.faults) and _is_recovering(hypothesis, run.looks)):
+    if not (_covers_end(hypothesis, run.faults) and _is_recovering(hypothesis, run.samples)):
         return ""
     return f"fewer than {GOOD_REQUESTS} requests followed its last failure; extend the duration"
 
@@ -293,14 +293,14 @@ def _why_senders_wait(hypothesis: Hypothesis, run: Run, faults: Sequence[Observe
     """Return a clause if ``hypothesis`` holds only without the open requests."""
     key = key_of(hypothesis.condition)
     if hypothesis.condition.figure in OF_LATENCY:
-        looks = with_silent_senders(key, run.looks)
+        samples = with_silent_senders(key, run.samples)
         if hypothesis.tolerance_s:
-            looks = dated_back(key, looks)
+            samples = dated_back(key, samples)
     elif hypothesis.condition.figure in OF_ANSWERS and hypothesis.tolerance_s:
-        looks = with_missed_turns(key, run.looks)
+        samples = with_missed_turns(key, run.samples)
     else:
         return ""
-    found = _found(hypothesis, replace(run, looks=looks), faults)
+    found = _found(hypothesis, replace(run, looks=samples), faults)
     if found.failed is False:
         return ""
     period = f"for {format_seconds(found.lasted_s)}, starting at {format_seconds(found.from_s)}"

@@ -106,7 +106,7 @@ def why_incomplete(condition: Condition, run: Run) -> str:
     if condition.figure == "failovers":
         waiting = (each.vm for each in run.recoveries if each.outcome == UNDER_WAY)
         reasons += [f"{vm}'s failover hasn't finished" for vm in waiting]
-    if run.looks and run.outcomes.keys().isdisjoint(_OF_FAILOVERS):
+    if run.samples and run.outcomes.keys().isdisjoint(_OF_FAILOVERS):
         reasons.append("the VRM wasn't responding at the end")
     return f"{reasons[0]}; {run.advice_on_time}" if reasons else ""
 

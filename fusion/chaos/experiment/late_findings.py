@@ -87,14 +87,14 @@ def _failure_behind_lucky_end(passed: Finding, run: Run, longer: Run) -> Finding
     if period is None or run.lasted_s - period.from_s <= hypothesis.tolerance_s:
         return None
     lasted_s = run.lasted_s - period.from_s
-    worst = failing_periods(hypothesis.condition, run.looks)[-1].worst
+    worst = failing_periods(hypothesis.condition, run.samples)[-1].worst
     sentence = explain_failure(hypothesis.condition, period.from_s, lasted_s, worst)
     return Finding(hypothesis, Judgement.FAIL, f"{sentence}.", worst)
 
 
 def _slow_period_at_end(condition: Condition, run: Run, longer: Run) -> FailingPeriod | None:
     """Return the failure of a latency that begins in ``run``, and goes on in the epilogue."""
-    periods = failing_periods(condition, longer.looks) if condition.figure in OF_LATENCY else ()
+    periods = failing_periods(condition, longer.samples) if condition.figure in OF_LATENCY else ()
     return next((each for each in periods if each.from_s <= run.lasted_s < each.to_s), None)
 
 
@@ -108,7 +108,7 @@ def _doubt_of_hypothesis(hypothesis: Hypothesis, run: Run, longer: Run) -> str:
     later = judge_hypothesis(hypothesis, NO_CONTROL, longer)
     if later.judgement is not Judgement.PASS:
         return f"it {_clause_of(later)}"
-    if is_tolerating(hypothesis, longer.looks, longer.faults):
+    if is_tolerating(hypothesis, longer.samples, longer.faults):
         return "it was still failing and may exceed its tolerance"
     return why_copy_ages(hypothesis.condition, longer)
 
@@ -123,10 +123,10 @@ def _tail(hypothesis: Hypothesis, run: Run, longer: Run) -> Run:
     """Return ``longer`` with only the measurements since ``hypothesis`` last held in ``run``."""
     condition = hypothesis.condition
     if period := _slow_period_at_end(condition, run, longer):
-        return replace(longer, looks=tuple(it for it in longer.looks if it.at_s >= period.from_s))
-    values = (look.values.get(key_of(condition)) for look in run.looks)
+        return replace(longer, looks=tuple(it for it in longer.samples if it.at_s >= period.from_s))
+    values = (sample.values.get(key_of(condition)) for sample in run.samples)
     held = [row for row, value in enumerate(values) if value is not None and condition.holds(value)]
-    return replace(longer, looks=longer.looks[max(held, default=0) :])
+    return replace(longer, looks=longer.samples[max(held, default=0) :])
 
 
 def _doubt_of_expectation(condition: Condition, value: float | None, run: Run, longer: Run) -> str:

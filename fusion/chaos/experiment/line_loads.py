@@ -108,8 +108,8 @@ def _longest_period(condition: Condition, run: Run) -> tuple[float, float] | Non
 
 def _periods_of_copies(run: Run) -> list[tuple[float, float]]:
     """Return the instant of the oldest copy, and that of the measurement, for each measurement."""
-    measured = (look for look in run.looks if COPY_AGE in look.values)
-    return [(look.at_s - look.values[COPY_AGE], look.at_s) for look in measured]
+    measured = (sample for sample in run.samples if COPY_AGE in sample.values)
+    return [(sample.at_s - sample.values[COPY_AGE], sample.at_s) for sample in measured]
 
 
 def _mean_load(run: Run, from_s: float, to_s: float) -> LineLoad:

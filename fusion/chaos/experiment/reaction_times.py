@@ -43,7 +43,11 @@ def recovered_after_s(run: Run) -> float | None:
 
     None if the number never fell, or never recovered.
     """
-    known = [(look.at_s, look.values[_RUNNING]) for look in run.looks if _RUNNING in look.values]
+    known = [
+        (sample.at_s, sample.values[_RUNNING])
+        for sample in run.samples
+        if _RUNNING in sample.values
+    ]
     before = [share for at_s, share in known if not _after(run, at_s)]
     if not run.faults or not before:
         return None

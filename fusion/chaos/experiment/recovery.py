@@ -7,18 +7,18 @@ from collections.abc import Sequence
 from fusion.chaos.experiment.evidence import Measurement
 
 #: Number of measurements for which nothing may happen.
-CALM_LOOKS = 3
+CALM_SAMPLES = 3
 
 _SHARES = "answered_share", "traffic_answered_share"
 
 
-def all_answered(looks: Sequence[Measurement], since_s: float) -> bool:
+def all_answered(samples: Sequence[Measurement], since_s: float) -> bool:
     """Return whether no request of clients and VMs failed in the last measurements, all of them
     after ``since_s``.
     """
-    last = looks[-CALM_LOOKS:]
+    last = samples[-CALM_SAMPLES:]
     return (
-        len(last) == CALM_LOOKS
+        len(last) == CALM_SAMPLES
         and last[0].at_s >= since_s
-        and all(look.values.get(name, 1.0) == 1.0 for look in last for name in _SHARES)
+        and all(sample.values.get(name, 1.0) == 1.0 for sample in last for name in _SHARES)
     )

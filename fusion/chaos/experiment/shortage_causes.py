@@ -183,8 +183,8 @@ def why_ready_is_unproved(condition: Condition, run: Run, value: float) -> str:
     # After a failover, the VRM of the other site reports the loads.
     if condition.figure != READY_SHARE or run.site_takeovers or not run.lasted_s:
         return ""
-    blind = (pair for pair in pairwise(run.looks) if "hosts_on" not in pair[0].values)
-    unmeasured_s = sum(after.at_s - look.at_s for look, after in blind)
+    blind = (pair for pair in pairwise(run.samples) if "hosts_on" not in pair[0].values)
+    unmeasured_s = sum(after.at_s - sample.at_s for sample, after in blind)
     share = unmeasured_s / run.lasted_s
     if condition.holds(value * (1.0 - share) + share):
         return ""

@@ -52,7 +52,7 @@ class ShortcutErrors:
     def by_figure(self, experiment: Experiment) -> dict[str, float]:
         """Return the error of each figure that has one, by figure or by ``figure@pattern``."""
         judged = map(key_of, (*experiment.conditions, *experiment.aborts))
-        gauges = (key for key in self.run.looks[-1].values if key.partition("@")[0] in FIGURES)
+        gauges = (key for key in self.run.samples[-1].values if key.partition("@")[0] in FIGURES)
         keys = dict.fromkeys((*self.run.outcomes, *gauges, *judged))
         errors = {key: self._error_of(key) for key in keys}
         return {key: error for key, error in errors.items() if error}
@@ -60,7 +60,7 @@ class ShortcutErrors:
     def shift_s(self, experiment: Experiment) -> float:
         """Return by how much a period in which a gauge fails may be longer or shorter."""
         intervals_s = (self._interval_s(each.condition) for each in experiment.hypotheses)
-        return _ENDS * max((experiment.look_s, *intervals_s))
+        return _ENDS * max((experiment.sample_every_s, *intervals_s))
 
     def _error_of(self, key: str) -> float:
         parsed = FigureKey.parsed(key)
@@ -130,7 +130,7 @@ class ShortcutErrors:
         key = key_of(about)
         if about.figure not in OF_LATENCY:
             return _DELAY_SPREAD * self.run.outcomes.get(key, 0.0)
-        values = (look.values.get(key, 0.0) for look in self.run.looks)
+        values = (sample.values.get(key, 0.0) for sample in self.run.samples)
         # A latency above the time between two measurements comes from a request that was sent.
         usual_s = min(max(self.run.outcomes.get(key, 0.0), *values), self.datacenter.tick_s)
         return self._prompt_s + _DELAY_SPREAD * usual_s
@@ -150,7 +150,9 @@ class ShortcutErrors:
 
     def _time_at_peak_load_s(self) -> float:
         """Return the time in which the highest CPU load of the run would do all its work."""
-        loads = [(look.at_s, look.values.get("cpu_used_share", 0.0)) for look in self.run.looks]
+        loads = [
+            (sample.at_s, sample.values.get("cpu_used_share", 0.0)) for sample in self.run.samples
+        ]
         work_s = sum(load * (to_s - from_s) for (from_s, load), (to_s, _) in pairwise(loads))
         return work_s / max(load for _, load in loads) if work_s else 0.0
 

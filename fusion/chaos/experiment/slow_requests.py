@@ -20,7 +20,7 @@ def until_requests_end(condition: Condition, key: str, run: Run) -> list[Observe
     """
     waits: list[tuple[float, float]] = []
     if condition.figure in OF_LATENCY:
-        waits = [*_waits_for_answers(key, with_silent_senders(key, run.looks))]
+        waits = [*_waits_for_answers(key, with_silent_senders(key, run.samples))]
     elif condition.figure in OF_ANSWERS:
         waits = [*_waits_for_errors(condition, key, run)]
     return [
@@ -29,12 +29,12 @@ def until_requests_end(condition: Condition, key: str, run: Run) -> list[Observe
     ]
 
 
-def _waits_for_answers(key: str, looks: Sequence[Measurement]) -> Iterator[tuple[float, float]]:
+def _waits_for_answers(key: str, samples: Sequence[Measurement]) -> Iterator[tuple[float, float]]:
     """Yield the earliest sending and the measurement of each latency that spans a measurement."""
-    for before, look in pairwise(looks):
-        latency_s = look.values.get(key, 0.0)
-        if latency_s > look.at_s - before.at_s:
-            yield before.at_s - latency_s, look.at_s
+    for before, sample in pairwise(samples):
+        latency_s = sample.values.get(key, 0.0)
+        if latency_s > sample.at_s - before.at_s:
+            yield before.at_s - latency_s, sample.at_s
 
 
 def _waits_for_errors(condition: Condition, key: str, run: Run) -> Iterator[tuple[float, float]]:
@@ -42,46 +42,46 @@ def _waits_for_errors(condition: Condition, key: str, run: Run) -> Iterator[tupl
 
     The errors of parties with shorter time limits may come before it.
     """
-    errors_s = [look.at_s for look in run.looks if look.values.get(key, 1.0) < 1.0]
+    errors_s = [sample.at_s for sample in run.samples if sample.values.get(key, 1.0) < 1.0]
     for party in parties_of(condition, run):
         if party.answered < party.requests:
             for from_s, to_s in party.gaps:
                 failed_s = min(from_s + party.fails_after_s, to_s)
                 yield from_s, next((at_s for at_s in errors_s if at_s > from_s), from_s)
-                yield from_s, next((it.at_s for it in run.looks if it.at_s >= failed_s), failed_s)
+                yield from_s, next((it.at_s for it in run.samples if it.at_s >= failed_s), failed_s)
 
 
-def with_silent_senders(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...]:
-    """Return ``looks`` with the latency ``key`` as it is if silent senders wait for answers."""
+def with_silent_senders(key: str, samples: Sequence[Measurement]) -> tuple[Measurement, ...]:
+    """Return ``samples`` with the latency ``key`` as it is if silent senders wait for answers."""
     worst = AT_WORST + key
     return tuple(
-        replace(look, values={key: look.values[worst]}) if worst in look.values else look
-        for look in looks
+        replace(sample, values={key: sample.values[worst]}) if worst in sample.values else sample
+        for sample in samples
     )
 
 
-def dated_back(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...]:
-    """Return ``looks`` in which each latency ``key`` also counts before, with its age then."""
+def dated_back(key: str, samples: Sequence[Measurement]) -> tuple[Measurement, ...]:
+    """Return ``samples`` in which each latency ``key`` also counts before, with its age then."""
     found, sent_s = [], math.inf
-    for look in reversed(looks):
-        latency_s, age_s = look.values.get(key), look.at_s - sent_s
+    for sample in reversed(samples):
+        latency_s, age_s = sample.values.get(key), sample.at_s - sent_s
         is_older = latency_s is not None and age_s > latency_s
-        found.append(replace(look, values={key: age_s}) if is_older else look)
-        sent_s = min(sent_s, look.at_s - (latency_s or 0.0))
+        found.append(replace(sample, values={key: age_s}) if is_older else sample)
+        sent_s = min(sent_s, sample.at_s - (latency_s or 0.0))
     return tuple(reversed(found))
 
 
-def with_missed_turns(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...]:
-    """Return ``looks`` in which the share ``key`` falls when senders begin to miss their turns, and
-    not only when their requests fail.
+def with_missed_turns(key: str, samples: Sequence[Measurement]) -> tuple[Measurement, ...]:
+    """Return ``samples`` in which the share ``key`` falls when senders begin to miss their turns,
+    and not only when their requests fail.
     """
     found = []
     is_before_failure = False
-    for look in reversed(looks):
-        worst = look.values.get(AT_WORST + key)
+    for sample in reversed(samples):
+        worst = sample.values.get(AT_WORST + key)
         if is_before_failure and worst is not None:
-            found.append(Measurement(look.at_s, {key: worst}))
+            found.append(Measurement(sample.at_s, {key: worst}))
         else:
-            found.append(look)
-            is_before_failure = look.values.get(key, 1.0) < 1.0
+            found.append(sample)
+            is_before_failure = sample.values.get(key, 1.0) < 1.0
     return tuple(reversed(found))

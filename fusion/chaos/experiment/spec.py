@@ -10,7 +10,7 @@ from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import Parameters
 
 #: Limit of the measurements that a run stores, so that its report stays readable.
-MOST_LOOKS = 20_000
+MOST_SAMPLES = 20_000
 
 
 class Comparison(StrEnum):
@@ -256,7 +256,7 @@ class Experiment:
     precedes it.
 
     Times are emulated seconds: ``settle_s`` before the control, ``duration_s`` from the first
-    measurement to the last, ``look_s`` between two measurements.
+    measurement to the last, ``sample_every_s`` between two measurements.
     """
 
     name: str
@@ -269,6 +269,7 @@ class Experiment:
     expectations: tuple[Condition, ...] = ()
     orders: tuple[ExperimentStep, ...] = ()
     settle_s: float = 30.0
+    #: ``sample_every_s``, under its released name in ``report.json``. The file key is ``look``.
     look_s: float = 1.0
     seed: int = 1
     random_faults: bool = False  # adds those of the datacenter file, or the usual ones
@@ -277,6 +278,10 @@ class Experiment:
     #: Instant of a simulated world until which it settles and warms up, so that runs with and
     #: without some clusters begin alike; 0 to begin as soon as possible.
     ready_s: float = 0.0
+
+    @property
+    def sample_every_s(self) -> float:
+        return self.look_s
 
     @property
     def has_faults(self) -> bool:
@@ -290,7 +295,7 @@ class Experiment:
     @property
     def can_run_exactly(self) -> bool:
         """Whether a run may store all of its measurements."""
-        return self.duration_s / self.look_s <= MOST_LOOKS
+        return self.duration_s / self.sample_every_s <= MOST_SAMPLES
 
     def for_live_world(self) -> Experiment:
         """Return a copy in which live expectations replace others on their figures and VMs."""

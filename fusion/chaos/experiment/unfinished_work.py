@@ -52,8 +52,10 @@ def why_copy_ages(condition: Condition, run: Run) -> str:
     """
     if condition.figure != "copy_age_s" or not condition.is_upper_limit:
         return ""
-    measured = (look for look in run.looks if condition.figure in look.values)
-    copied_s = max((look.at_s - look.values[condition.figure] for look in measured), default=0.0)
+    measured = (sample for sample in run.samples if condition.figure in sample.values)
+    copied_s = max(
+        (sample.at_s - sample.values[condition.figure] for sample in measured), default=0.0
+    )
     for fault in run.faults:
         if fault.to_the_end and copied_s <= fault.began_s:
             return f"a group hasn't been copied since the fault {fault.name} started"

@@ -31,7 +31,7 @@ from fusion.chaos.experiment.hypotheses import (
 from fusion.chaos.experiment.interference import explain_interference, explain_unhealed
 from fusion.chaos.experiment.open_questions import observation, why_control_is_unhealthy
 from fusion.chaos.experiment.order_times import failure_by_obstacle
-from fusion.chaos.experiment.spec import MOST_LOOKS, Condition, Experiment, Hypothesis
+from fusion.chaos.experiment.spec import MOST_SAMPLES, Condition, Experiment, Hypothesis
 from fusion.units import format_duration
 
 #: Limit of the VMs that a sentence names.
@@ -47,7 +47,7 @@ def judge(
 
     Interference may have caused any abort, except that of a run which ``is_interrupted``.
     """
-    unsteady = unsteady_hypotheses(experiment, run.looks)
+    unsteady = unsteady_hypotheses(experiment, run.samples)
     findings = [
         *(
             judge_hypothesis(each, control, run, unsteady=each in unsteady)
@@ -92,19 +92,19 @@ def _with_close_calls(finding: Finding, experiment: Experiment, run: Run) -> Fin
     why = next((each.why for each in calls if each.of == finding.of), "")
     if not why:
         return finding
-    sentence = f"Could not be decided: {why}, and {explain_too_many_looks(experiment)}."
+    sentence = f"Could not be decided: {why}, and {explain_too_many_samples(experiment)}."
     return replace(finding, judgement=INCONCLUSIVE, sentence=sentence)
 
 
-def explain_too_many_looks(experiment: Experiment) -> str:
+def explain_too_many_samples(experiment: Experiment) -> str:
     """Return a clause on an experiment that cannot store all of its measurements."""
-    least = format_duration(math.ceil(experiment.duration_s / MOST_LOOKS))
+    least = format_duration(math.ceil(experiment.duration_s / MOST_SAMPLES))
     return f"an exact run of this duration needs too many samples; set look: {least} or more"
 
 
-def meets_abort_condition(condition: Condition, look: Measurement) -> bool:
-    """Return whether ``look`` meets an abort condition."""
-    value = look.values.get(key_of(condition))
+def meets_abort_condition(condition: Condition, sample: Measurement) -> bool:
+    """Return whether ``sample`` meets an abort condition."""
+    value = sample.values.get(key_of(condition))
     return value is not None and condition.comparison.holds(value, condition.bound)
 
 
@@ -143,7 +143,7 @@ def _open_close_call(experiment: Experiment, control: Run, run: Run) -> str:
     """Return a sentence on a close call outside the findings, such as one of ``aborts``."""
     calls = (call for each in (run, control) if each.left_out for call in each.left_out.close_calls)
     why = next((call.why for call in calls), "")
-    return why and f"Could not be decided: {why}, and {explain_too_many_looks(experiment)}."
+    return why and f"Could not be decided: {why}, and {explain_too_many_samples(experiment)}."
 
 
 def _disturbance(control: Run, run: Run) -> str:
@@ -209,7 +209,7 @@ def _undone_orders(orders: Sequence[OperatorRequest]) -> str:
 
 def _unmeasured_abort(experiment: Experiment, run: Run) -> str:
     for condition in experiment.aborts:
-        if not any(key_of(condition) in look.values for look in run.looks):
+        if not any(key_of(condition) in sample.values for sample in run.samples):
             return f"An abort condition was never measured: {format_condition(condition)}."
     return ""
 

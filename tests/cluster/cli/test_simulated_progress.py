@@ -25,7 +25,7 @@ class Simulation:
     def __init__(self, status=None):
         self.real_s = 0.0
         self.status = status or Terminal()
-        experiment = SimpleNamespace(duration_s=100.0, look_s=1.0)
+        experiment = SimpleNamespace(duration_s=100.0, sample_every_s=1.0)
         self.progress = SimulatedProgress(
             experiment, self.status, epilogue_s=20.0, clock=lambda: self.real_s
         )

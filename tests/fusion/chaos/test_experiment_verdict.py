@@ -121,7 +121,7 @@ def test_without_a_steady_state_nothing_is_said(shares: str) -> None:
 
 
 def test_a_disturbance_that_passes_before_the_fault_does_no_harm() -> None:
-    assert not unsteady_hypotheses(experiment(hypothesis(When.CONTINUOUS)), a_run("5511").looks)
+    assert not unsteady_hypotheses(experiment(hypothesis(When.CONTINUOUS)), a_run("5511").samples)
 
 
 def test_what_fails_without_faults_as_well_is_not_their_doing() -> None:
@@ -294,7 +294,7 @@ def test_those_who_answer_do_not_prove_it_of_the_silent(
     assert finding.judgement is (Judgement.INCONCLUSIVE if why else Judgement.PASS)
     assert why in finding.sentence
     others = replace(holds, condition=replace(holds.condition, pattern="web"))
-    looks = tuple(Measurement(look.at_s, {f"{figure}@web": 1.0}) for look in run.looks)
+    looks = tuple(Measurement(look.at_s, {f"{figure}@web": 1.0}) for look in run.samples)
     run = replace(run, looks=looks)
     assert judge(experiment(others), run, run).findings[0].judgement is Judgement.PASS
 

@@ -49,7 +49,7 @@ def test_one_good_measurement_ends_the_failure_of_another_gauge():
 def test_a_run_has_to_go_on_until_a_failure_is_over(good, expected):
     hypothesis = Hypothesis("quick", QUICK, When.CONTINUOUS, 5.0)
     run = Run(looks(".xx" + "." * good), {})
-    assert is_tolerating(hypothesis, run.looks, ()) == (expected != "pass")
+    assert is_tolerating(hypothesis, run.samples, ()) == (expected != "pass")
     assert judge_hypothesis(hypothesis, NO_CONTROL, run).judgement == expected
 
 

@@ -144,7 +144,7 @@ def test_gauges_and_outcomes_weigh_senders_by_their_turns(tmp_path):
     run = experiment(tmp_path, CUT % (10, 30), expect, "every: 200ms, time_limit: 3s").run
     for prefix in ("", "traffic_"):
         assert run.outcomes[f"{prefix}availability"] == pytest.approx(0.75, abs=0.02)
-        shares = {it.values[f"{prefix}answered_share"] for it in run.looks if 15 < it.at_s < 40}
+        shares = {it.values[f"{prefix}answered_share"] for it in run.samples if 15 < it.at_s < 40}
         assert shares == {0.5}
 
 

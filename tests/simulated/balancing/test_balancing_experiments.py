@@ -59,6 +59,6 @@ def test_balancing_evacuation_and_requests_are_told_apart() -> None:
         assert each.deviations[0] > each.deviations[1]
         assert each.gain_s > each.cost_s > 0
         assert each.vm in each.why
-    distances = [look.values["cpu_distance"] for look in run.looks]
+    distances = [look.values["cpu_distance"] for look in run.samples]
     assert distances[0] == pytest.approx(0.4, abs=0.01)
     assert min(distances) < 0.1

@@ -29,12 +29,12 @@ def loaded(folder: Path, **keys: Any) -> Loaded:
 def test_figures_and_states_are_those_of_the_present_hosts(tmp_path: Path) -> None:
     evidence = carry_out(loaded(tmp_path))
     run = evidence.run
-    assert [run.looks[at].values["hosts_on"] for at in (0, 9, 20)] == [3, 4, 3]
-    assert [run.looks[at].values["hosts_normal"] for at in (0, 9, 20)] == [3, 4, 3]
+    assert [run.samples[at].values["hosts_on"] for at in (0, 9, 20)] == [3, 4, 3]
+    assert [run.samples[at].values["hosts_normal"] for at in (0, 9, 20)] == [3, 4, 3]
     assert 12 < max(span.to_s for span in run.states if span.entity == "h1") < 16
     assert evidence.blast.actual == ()
     unchanged = carry_out(loaded(tmp_path, orders=[{"migrate": "web"}])).run
-    host_s = sum(look.values["hosts_on"] for look in run.looks[:-1])
+    host_s = sum(look.values["hosts_on"] for look in run.samples[:-1])
     share = run.outcomes["energy_kwh"] / unchanged.outcomes["energy_kwh"]
     assert share == pytest.approx(host_s / (3 * 22), rel=0.01)
 

@@ -235,9 +235,9 @@ def test_the_control_is_without_faults_and_of_the_same_length() -> None:
     control = plugged().control
     assert control.faults == ()
     assert control.recoveries == ()
-    assert control.looks[-1].at_s == 45.0
-    assert len(control.looks) + control.left_out.skipped_s == 46
-    assert all(look.values["vms_running_share"] == 1.0 for look in control.looks)
+    assert control.samples[-1].at_s == 45.0
+    assert len(control.samples) + control.left_out.skipped_s == 46
+    assert all(look.values["vms_running_share"] == 1.0 for look in control.samples)
     assert control.outcomes["errors"] == control.outcomes["violations"] == 0.0
     assert "rto_s" not in control.outcomes
 
@@ -268,7 +268,7 @@ def test_every_fault_of_the_world_can_be_struck_seen_and_healed() -> None:
     evidence = carry_out(small(*faults), control=NOTHING)
     assert [fault.name for fault in evidence.run.faults] == ["vrm", "hang", "slow", "guest", "load"]
     assert all(fault.observed and not fault.unhealed for fault in evidence.run.faults)
-    assert {0.0, 1.0} == {look.values["vrm_up"] for look in evidence.run.looks}
+    assert {0.0, 1.0} == {look.values["vrm_up"] for look in evidence.run.samples}
     assert evidence.verdict.judgement is Judgement.PASS, evidence.verdict
 
 
@@ -303,7 +303,7 @@ def test_faults_of_storage_the_gateway_and_narrow_links_have_their_effects() -> 
     assert run.outcomes["lost_durable_entries"] == run.outcomes["violations"] == 0.0
 
     def seen(figure: str, from_s: int, to_s: int) -> list[float | None]:
-        return [look.values.get(figure) for look in run.looks[from_s : to_s + 1]]
+        return [look.values.get(figure) for look in run.samples[from_s : to_s + 1]]
 
     quick_s, slow_s = seen("latency_p95_s", 1, 1)[0], seen("latency_p95_s", 5, 5)[0]
     assert quick_s is not None
@@ -328,8 +328,8 @@ def test_an_abort_heals_everything_at_once() -> None:
     evidence = carry_out(small(PLUG, vrm, aborts=(abort,)), control=NOTHING)
     run = evidence.run
     assert evidence.verdict.judgement is Judgement.ABORTED
-    assert run.aborted == f"The run was aborted at {run.looks[-1].at_s:g}s: VRM up ≤ 0 %."
-    assert run.looks[-1].at_s == pytest.approx(7.0, abs=0.1)
+    assert run.aborted == f"The run was aborted at {run.samples[-1].at_s:g}s: VRM up ≤ 0 %."
+    assert run.samples[-1].at_s == pytest.approx(7.0, abs=0.1)
     assert all(fault.ended_s < 9.0 and not fault.unhealed for fault in run.faults)
 
 
@@ -337,7 +337,7 @@ def test_without_a_steady_state_nothing_is_struck() -> None:
     never = Hypothesis("impossible", Condition("hosts_normal", Comparison.AT_LEAST, 4.0), When.EDGE)
     evidence = carry_out(small(PLUG, hypotheses=(never,)), control=NOTHING)
     assert evidence.run.faults == ()
-    assert evidence.run.looks[-1].at_s == pytest.approx(5.0)
+    assert evidence.run.samples[-1].at_s == pytest.approx(5.0)
     assert evidence.verdict.judgement is Judgement.INCONCLUSIVE
 
 
@@ -509,5 +509,5 @@ def test_a_shared_control_is_what_each_would_measure_for_itself() -> None:
     alone = run_in_new_world(loaded, disturbed=False)
     assert shared.digest == alone.digest
     assert shared.run.outcomes.items() >= alone.run.outcomes.items()
-    for both, one in zip(shared.run.looks, alone.run.looks, strict=True):
+    for both, one in zip(shared.run.samples, alone.run.samples, strict=True):
         assert both.values.items() >= one.values.items()

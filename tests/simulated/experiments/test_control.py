@@ -90,7 +90,7 @@ def interrupt_the_faults(file):
         file, lambda progress: progress.phase == "faults" and progress.at_s >= 12
     )
     assert evidence.verdict.why.startswith("The run was interrupted at 12")
-    assert evidence.run.looks[-1].at_s <= evidence.control.looks[-1].at_s + 0.1 < 15
+    assert evidence.run.samples[-1].at_s <= evidence.control.samples[-1].at_s + 0.1 < 15
 
 
 def test_after_an_interruption_the_control_goes_as_far_as_the_faults_did(file):

@@ -165,7 +165,7 @@ def test_a_share_does_not_depend_on_the_turns_between_two_measurements(tmp_path,
     datacenter = {"vms": vms, "clients": [{"vms": "all", "every": every}]}
     keys = always("answered_share >= 66%", when="end") | {"settle": 10}
     evidence = simulate(tmp_path, datacenter, [fault("host_crash", 2)], 20.1, **keys)
-    assert {look.values["answered_share"] for look in evidence.run.looks[-8:]} == {2 / 3}
+    assert {look.values["answered_share"] for look in evidence.run.samples[-8:]} == {2 / 3}
     assert evidence.verdict.judgement == "pass"
 
 

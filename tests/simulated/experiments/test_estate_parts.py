@@ -92,7 +92,7 @@ def test_the_repetition_of_a_close_call_stays_in_the_part(tmp_path):
     close = [f"downtime_s of shop <= {downtime_s:.2f}s"]
     evidence = in_part(estate_experiment(tmp_path, expectations=close))
     assert evidence.run.why_repeated
-    assert evidence.run.looks[0].values["hosts_normal"] == 3
+    assert evidence.run.samples[0].values["hosts_normal"] == 3
 
 
 def test_a_run_that_takes_the_vrm_down_is_repeated_whole_with_its_control(tmp_path):
@@ -101,7 +101,7 @@ def test_a_run_that_takes_the_vrm_down_is_repeated_whole_with_its_control(tmp_pa
         evidence = carry_out(loaded)
     assert "went down" in evidence.part.why_whole
     assert evidence.digest == in_whole(loaded).digest
-    assert evidence.control.looks[0].values["hosts_normal"] == 9
+    assert evidence.control.samples[0].values["hosts_normal"] == 9
 
 
 @pytest.mark.parametrize(("neighbour", "left_out"), [("b", ()), ("x", ("b", "c"))])

@@ -38,9 +38,9 @@ def test_a_host_is_added_and_others_are_emptied() -> None:
         ("exit_maintenance", "cna-01", ""),
         ("power_off", "cna-02", ""),
     ]
-    normal = [look.values["hosts_normal"] for look in run.looks]  # one each second
+    normal = [look.values["hosts_normal"] for look in run.samples]  # one each second
     assert [normal[at_s] for at_s in (1, 11, 14, 24, 29, 45)] == [2, 2, 3, 2, 3, 2]
-    assert all(look.values["hosts_faulty"] <= 1.0 for look in run.looks)  # while it boots
+    assert all(look.values["hosts_faulty"] <= 1.0 for look in run.samples)  # while it boots
     assert {each.source for each in run.migrations} == {"cna-01", "cna-02"}
 
 

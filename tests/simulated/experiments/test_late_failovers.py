@@ -53,14 +53,14 @@ def test_a_vm_that_is_down_counts_before_its_failover_begins(tmp_path: Path) -> 
     evidence = run(tmp_path, LONG_LEASE, CLIENT, faults=CRASH, expect=expect)
     assert not evidence.run.recoveries
     assert judgements(evidence) == [FAIL, INCONCLUSIVE, FAIL, INCONCLUSIVE, FAIL]
-    assert evidence.run.looks[-1].values["vms_waiting"] == 1
+    assert evidence.run.samples[-1].values["vms_waiting"] == 1
 
 
 def test_a_vm_without_a_client_is_known_to_be_down(tmp_path: Path) -> None:
     evidence = run(tmp_path, LONG_LEASE, faults=CRASH, expect="given_up == 0")
     assert judgements(evidence) == [FAIL]
     assert evidence.run.lost_vms[0].down_s == pytest.approx(2, abs=0.1)
-    assert evidence.run.looks[-1].values["vms_waiting"] == 1
+    assert evidence.run.samples[-1].values["vms_waiting"] == 1
 
 
 @pytest.mark.parametrize(

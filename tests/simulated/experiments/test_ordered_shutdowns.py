@@ -164,7 +164,7 @@ def test_a_reboot_under_way_has_an_expected_end(tmp_path, vm, boot_s):
 def test_a_vm_with_autostart_returns_with_its_host(tmp_path, before, vm, returns):
     quick_hosts = {"hosts": [HOSTS | {"boot": "3s"}]}
     run = run_of(tmp_path, f"{before}host reboot h1 --shut-down", ON_H1 | vm, quick_hosts)
-    assert run.looks[-1].values["vms_running"] == returns
+    assert run.samples[-1].values["vms_running"] == returns
     assert bool(run.downtimes) == returns
     assert not run.violations
 

@@ -49,7 +49,7 @@ def test_a_fault_of_a_day_is_measured_only_around_its_ends(tmp_path):
     assert evidence.verdict.judgement is Judgement.PASS
     assert run.outcomes["service_lost_s@shop"] == pytest.approx(DAY_S, abs=10)
     assert run.outcomes["availability"] == pytest.approx(300 / (DAY_S + 300), abs=2e-4)
-    assert len(run.looks) < 400
+    assert len(run.samples) < 400
     assert run.left_out.skipped_s > DAY_S - 200
 
 

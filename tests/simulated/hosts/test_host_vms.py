@@ -238,8 +238,8 @@ def test_an_experiment_does_not_wait_for_it(tmp_path):
         tmp_path, estate(clients=[], services=[]), [crash], 35, expectations=["given_up == 0"]
     ).run
     assert [outage.vm for outage in run.guest_outages] == ["app1"]
-    assert run.looks[-1].values["vms_running_share"] == 1
-    assert run.looks[-1].values["vms_waiting"] == 0
+    assert run.samples[-1].values["vms_running_share"] == 1
+    assert run.samples[-1].values["vms_waiting"] == 0
 
 
 def test_it_belongs_to_its_host_only_at_its_own_site():

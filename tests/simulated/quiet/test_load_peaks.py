@@ -61,7 +61,7 @@ def test_loads_without_an_effect_are_skipped(name, tmp_path):
 def test_a_long_experiment_skips_the_time_around_a_peak(tmp_path):
     run = run_of(tmp_path, with_path("scheduler"), duration="30d")
     assert run.outcomes["errors"] == PEAK_S[1] - PEAK_S[0]
-    assert len(run.looks) < DURATION_S
+    assert len(run.samples) < DURATION_S
 
 
 def test_a_long_experiment_is_refused_if_a_wave_delays_responses(tmp_path):

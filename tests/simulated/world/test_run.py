@@ -37,14 +37,14 @@ def test_one_seed_gives_one_digest_whoever_looks_on() -> None:
         looks = 0
 
         def observe(self, world: SimulatedWorld) -> None:
-            self.looks += 1
+            self.samples += 1
 
     request, looker = with_orders(small_request(for_s=120.0)), Looker()
     first = run(request)
     second = run(request, journal=Journal(), observers=[looker])
     other = run(request.with_seed(2))
     assert first.digest == second.digest != other.digest
-    assert looker.looks == 121  # every tick of a second, and the end
+    assert looker.samples == 121  # every tick of a second, and the end
 
 
 def test_the_world_is_looked_at_in_the_middle_of_ticks() -> None:

@@ -233,7 +233,7 @@ def aborted() -> Evidence:
     evidence = passed()
     run = replace(
         evidence.run,
-        looks=evidence.run.looks[:56],
+        looks=evidence.run.samples[:56],
         states=evidence.run.states[:10],
         migrations=(),
         faults=(
@@ -262,7 +262,7 @@ def without_clients() -> Evidence:
     evidence = passed()
     looks = tuple(
         Measurement(look.at_s, {k: v for k, v in look.values.items() if "vms" in k or "hosts" in k})
-        for look in evidence.run.looks
+        for look in evidence.run.samples
     )
     outcomes = {"rto_s": 22.4, "detection_s": 4.2}
     run = replace(evidence.run, looks=looks, outcomes=outcomes, clients=(), traffic=())
@@ -321,7 +321,7 @@ def balanced() -> Evidence:
     )
     looks = tuple(
         replace(look, values={**look.values, "cpu_distance": 0.4 if look.at_s < 75 else 0.08})
-        for look in evidence.run.looks
+        for look in evidence.run.samples
     )
     run = replace(
         evidence.run, looks=looks, migrations=migrations, recommendations=(*moves, *switches)

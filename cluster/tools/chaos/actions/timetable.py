@@ -38,7 +38,7 @@ class Timetable:
         self._experiment = experiment
         self._changes = deque(changes_of(experiment, faults))
         #: Number of the next measurement; None after the one at the end of the duration.
-        self._look: int | None = 0
+        self._next_sample: int | None = 0
 
     @property
     def next_change_s(self) -> float:
@@ -47,18 +47,18 @@ class Timetable:
 
     def pop(self) -> TimedStep | None:
         """Remove the next step, and return it; None at the end."""
-        if self._look is not None:
+        if self._next_sample is not None:
             duration_s = self._experiment.duration_s
-            at_s = min(self._look * self._experiment.look_s, duration_s)
+            at_s = min(self._next_sample * self._experiment.sample_every_s, duration_s)
             if at_s <= self.next_change_s:
-                self._look = self._look + 1 if at_s < duration_s else None
+                self._next_sample = self._next_sample + 1 if at_s < duration_s else None
                 return TimedStep(at_s, StepKind.MEASURE)
         return self._changes.popleft() if self._changes else None
 
     def skip(self, lasting_s: float) -> None:
         """Drop the measurements of skipped time, which is a multiple of their interval."""
-        if self._look is not None:
-            self._look += round(lasting_s / self._experiment.look_s)
+        if self._next_sample is not None:
+            self._next_sample += round(lasting_s / self._experiment.sample_every_s)
 
 
 def changes_of(experiment: Experiment, faults: Iterable[PlannedFault]) -> list[TimedStep]:

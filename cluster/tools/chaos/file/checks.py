@@ -29,7 +29,7 @@ from fusion.chaos.experiment.spec import (
     DATASTORE_ACTIONS,
     GROUP_ACTIONS,
     HIBERNATE,
-    MOST_LOOKS,
+    MOST_SAMPLES,
     MOVE_VOLUME,
     START,
     WAKE,
@@ -156,10 +156,12 @@ def _makes(order: ExperimentStep, role: PartyRole) -> bool:
 
 
 def _check_times(experiment: Experiment, mistakes: Mistakes) -> None:
-    if experiment.look_s > experiment.duration_s:
+    if experiment.sample_every_s > experiment.duration_s:
         mistakes.add("look", "is longer than the duration; use a shorter interval, such as 1s")
-    elif (exact_s := min(experiment.duration_s, _NEVER_SKIPPED_S)) / experiment.look_s > MOST_LOOKS:
-        least = format_duration(exact_s / MOST_LOOKS)
+    elif (
+        exact_s := min(experiment.duration_s, _NEVER_SKIPPED_S)
+    ) / experiment.sample_every_s > MOST_SAMPLES:
+        least = format_duration(exact_s / MOST_SAMPLES)
         mistakes.add("look", f"too many samples for this duration; must be at least {least}")
     if not (experiment.faults or experiment.random_faults or experiment.orders):
         mistakes.add("faults", "missing; add faults, orders, or random_faults: true")
@@ -309,7 +311,7 @@ class _Conditions:
         for index, hypothesis in enumerate(experiment.hypotheses):
             place = f"hypotheses[{index}]"
             self._check(hypothesis.condition, f"{place}.that", FigureKind.GAUGE)
-            if hypothesis.when is When.ON_CHAOS and not self._looks_at_faults():
+            if hypothesis.when is When.ON_CHAOS and not self._samples_during_faults():
                 self._mistakes.add(
                     f"{place}.when",
                     "no sample is taken while a fault is active; use continuous, or reduce look",
@@ -485,13 +487,13 @@ class _Conditions:
             return ""
         return f" never reaches {bound:g}: there are {most} {of}; use at most {most}"
 
-    def _looks_at_faults(self) -> bool:
+    def _samples_during_faults(self) -> bool:
         """Return whether at least one measurement is sure to fall within a fault. A measurement at
         the beginning of a fault precedes it, one at its end is within.
         """
-        look_s = self._experiment.look_s
+        sample_every_s = self._experiment.sample_every_s
         return self._experiment.random_faults or any(
-            (fault.at_s + fault.lasts_s) // look_s > fault.at_s // look_s
+            (fault.at_s + fault.lasts_s) // sample_every_s > fault.at_s // sample_every_s
             for fault in self._experiment.faults
         )
 

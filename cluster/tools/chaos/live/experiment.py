@@ -208,13 +208,13 @@ def _longest_s(loaded: Loaded) -> float:
 
 async def _with_alerts(run: Run, state: RunState) -> Run:
     """Add the alerts during ``run``, or the reason why they cannot be read."""
-    if not run.looks:
+    if not run.samples:
         return run
     url = observers_of(state).get(PROMETHEUS)
     if url is None:
         return replace(run, why_no_alerts=why_absent(state, PROMETHEUS))
     calendar = calendar_of(Path(state.folder), state.launched_at, state.speed)
-    began_at, ended_at = map(calendar.unix_s, (run.began_s, run.began_s + run.looks[-1].at_s))
+    began_at, ended_at = map(calendar.unix_s, (run.began_s, run.began_s + run.samples[-1].at_s))
     try:
         found = await raised_alerts(url, state.datacenter, began_at, ended_at)
     except FusionError as failure:
@@ -257,7 +257,7 @@ async def _run_once(
             run = _LEFT_OUT
         else:
             run = await _measure_and_check(loaded, context, state, clock, disturbed=disturbed)
-        zero_s = run.began_s if run.looks else began_s
+        zero_s = run.began_s if run.samples else began_s
         return replace(run, began_s=zero_s, foreign_faults=await foreign.met(zero_s))
     except FusionError as problem:
         why = f"{NOT_DONE}: the datacenter's faults could not be read: {problem}."

@@ -144,7 +144,7 @@ class Observer:
         network: Network,
         datacenter: Datacenter,
         classes: Sequence[str],
-        look_s: float,
+        sample_every_s: float,
         *,
         loads: HostLoads,
         guests: ObservedGuests,
@@ -155,7 +155,7 @@ class Observer:
         client_rows: Sequence[int] | None = None,
         programs: ExperimentPrograms | None = None,
     ) -> None:
-        """Prepare to measure every ``look_s``.
+        """Prepare to measure every ``sample_every_s``.
 
         ``classes`` and ``services`` are patterns of names of VMs and of services that get gauges of
         their own. ``client_rows`` has the gateway's number for each client of ``datacenter``; by
@@ -195,9 +195,9 @@ class Observer:
         #: The observer's own clock.
         self._clock = clock
         #: Interval between two measurements.
-        self._look_s = look_s
+        self._sample_every_s = sample_every_s
         #: Time limit of each request of a measurement.
-        self._limit_s = TIME_LIMIT_SHARE * look_s
+        self._limit_s = TIME_LIMIT_SHARE * sample_every_s
         #: Beginning of the run by ``_clock``. It is valid after ``begin``, like the next two.
         self.zero_s = 0.0
         #: Beginning of the run by the clock of the VRM.
@@ -300,7 +300,7 @@ class Observer:
         if self._gateway is not None:
             await self._begin_at_gateway(self._gateway)
         elif self.services is not None:
-            await self.services.begin(self._clock.now(), self._look_s, ONCE_S)
+            await self.services.begin(self._clock.now(), self._sample_every_s, ONCE_S)
         if self.traffic is not None:
             await self.traffic.begin(ONCE_S)
         self.zero_s = self._clock.now()
@@ -325,8 +325,8 @@ class Observer:
         earlier = await read_log(max(0, self._log_position - EARLIER_REQUESTS * len(self.clients)))
         self._client_gauges.remember(self._own_requests(earlier))
         if self.services is not None:
-            await self.services.begin(earlier.now_s, self._look_s, ONCE_S)
-        await self._clock.sleep(self._look_s)
+            await self.services.begin(earlier.now_s, self._sample_every_s, ONCE_S)
+        await self._clock.sleep(self._sample_every_s)
         self.gateway_zero_s = (await read_log(END_OF_LOG)).now_s
 
     @property

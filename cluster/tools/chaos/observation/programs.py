@@ -36,8 +36,8 @@ READY_S = 120.0
 #: Limits of the lines in the evidence: of all VMs together, and the least for each.
 MOST_LINES, LEAST_LINES = 1800, 100
 
-#: Time limit of an answer of the supervisor, and the intervals of looking for it and at programs.
-_ANSWER_S, _POLL_S, _LOOK_S = 30.0, 0.004, 0.25
+#: Time limit of an answer of the supervisor, and the intervals of polling it and checking programs.
+_ANSWER_S, _POLL_S, _CHECK_S = 30.0, 0.004, 0.25
 
 #: Position after the end of all attempts.
 _END = 1 << 62
@@ -78,7 +78,7 @@ class ExperimentPrograms:
                     self._explain((failed or unready)[0]) if unready else "a probe hasn't finished"
                 )
                 raise FusionError(f"after {waited_s:.0f} s, {why}")
-            await self._clock.sleep(_LOOK_S)
+            await self._clock.sleep(_CHECK_S)
 
     async def begin(self) -> None:
         """Begin a run: earlier attempts, pauses and waits do not count."""

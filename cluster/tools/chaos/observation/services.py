@@ -77,7 +77,7 @@ class ObservedServices:
     def has_settled(self, until_s: float) -> bool:
         return all(each.settled_s >= until_s for each in self._histories.values())
 
-    async def begin(self, now_s: float, look_s: float, time_limit_s: float) -> None:
+    async def begin(self, now_s: float, sample_every_s: float, time_limit_s: float) -> None:
         """Find out which services the gateway measures, and measure the others from ``now_s``."""
         services, reader = self._datacenter.services, self._reader
         await self.read(time_limit_s)
@@ -91,7 +91,10 @@ class ObservedServices:
             return
         parts = {it.name: it for name in lacking for it in with_needed(name, services)}
         meter = ServiceMeter(
-            [*parts.values()], self._datacenter.clients, self._datacenter.traffic.requests, look_s
+            [*parts.values()],
+            self._datacenter.clients,
+            self._datacenter.traffic.requests,
+            sample_every_s,
         )
         # Those that the gateway measures too have their leaders already.
         present = self.present

@@ -11,10 +11,10 @@ from fusion.spec import Datacenter
 LONGEST_WARM_UP_S = 10.0
 
 
-def warm_up_s(datacenter: Datacenter, look_s: float) -> float:
+def warm_up_s(datacenter: Datacenter, sample_every_s: float) -> float:
     """Return the time for the traffic between VMs, and then for one measurement of clients."""
     of_traffic_s = traffic_warm_up_s(datacenter.traffic.requests, datacenter.heartbeat_interval_s)
-    return of_traffic_s + (look_s if datacenter.clients else 0.0)
+    return of_traffic_s + (sample_every_s if datacenter.clients else 0.0)
 
 
 def traffic_warm_up_s(requests: Sequence[RequestSpec], heartbeat_s: float) -> float:

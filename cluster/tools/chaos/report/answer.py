@@ -132,7 +132,7 @@ def answer_of(evidence: Evidence) -> Answer:
 
 
 def _effects(run: Run, *, is_told: bool) -> Iterator[Remark]:
-    if run.looks and not is_told:
+    if run.samples and not is_told:
         yield Remark("effect", what_became_of_vms(run))
     if run.late_fates:
         epilogue = f"in the {format_span(run.epilogue_s)} epilogue"

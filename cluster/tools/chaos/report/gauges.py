@@ -28,7 +28,7 @@ def gauge_lanes(axis: TimeAxis, evidence: Evidence) -> list[Markup]:
 
 def shown_gauges(evidence: Evidence) -> list[FigureKey]:
     """Return the gauges of hypotheses and aborts, then those that changed during the run."""
-    measured = dict.fromkeys(key for look in evidence.run.looks for key in look.values)
+    measured = dict.fromkeys(key for sample in evidence.run.samples for key in sample.values)
     asked = [str(FigureKey.of(condition)) for condition in _conditions(evidence)]
     changed = [key for key in measured if key in FIGURES and _moved(evidence.run, key)]
     if not evidence.run.recommendations:
@@ -46,7 +46,7 @@ def _twin(key: str) -> str:
 
 def _moved(run: Run, key: str) -> bool:
     """Return whether a gauge changed visibly."""
-    values = [look.values[key] for look in run.looks if key in look.values]
+    values = [sample.values[key] for sample in run.samples if key in sample.values]
     least = _LEAST_SHARE if FIGURES[key].unit == "share" else 0.0
     return max(values) - min(values) > least
 
@@ -81,4 +81,4 @@ def _lane(axis: TimeAxis, evidence: Evidence, key: FigureKey) -> Markup:
 
 
 def _points(run: Run, key: FigureKey) -> list[tuple[float, float | None]]:
-    return [(look.at_s, look.values.get(str(key))) for look in run.looks]
+    return [(sample.at_s, sample.values.get(str(key))) for sample in run.samples]

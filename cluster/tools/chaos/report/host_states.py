@@ -24,7 +24,7 @@ def unmeasured_periods(run: Run) -> list[tuple[float, float]]:
     """Return the periods without states. A VRM whose management is down still has them."""
     found = []
     for is_missing, group in groupby(
-        pairwise(run.looks),
+        pairwise(run.samples),
         lambda pair: pair[0].values.get("vrm_up") == 0 and "hosts_normal" not in pair[0].values,
     ):
         if is_missing:

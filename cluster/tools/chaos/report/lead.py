@@ -116,7 +116,7 @@ def _tiles(evidence: Evidence) -> Iterator[Markup]:
     for key in (FigureKey(figure) for figure in others if figure in run.outcomes):
         note_of_key = _whose_downtime(run) if key.figure == DOWNTIME else key.meaning
         yield _tile(key.title, key.shown_bare(run.outcomes[key.figure]), note_of_key)
-    if run.looks and not run.unrecorded:
+    if run.samples and not run.unrecorded:
         yield _vms_down(run)
     if (alarm_s := alarmed_after_s(run)) is not None:
         since = "from the first fault to the platform's first error"

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from fusion.base.skipped_time import NAMED, format_obstacles
 from fusion.chaos.experiment.evidence import Evidence, Run
 from fusion.chaos.experiment.formatting import FigureKey
-from fusion.chaos.experiment.verdict import explain_too_many_looks
+from fusion.chaos.experiment.verdict import explain_too_many_samples
 from fusion.units import format_count, format_duration
 
 
@@ -45,7 +45,7 @@ def lasting_doubts(evidence: Evidence) -> Iterator[str]:
     """Yield a clause on each close call that concerns no condition, in a run too long to repeat."""
     left_out = evidence.run.left_out
     calls = (call for call in (left_out.close_calls if left_out else ()) if call.of is None)
-    remedy = explain_too_many_looks(evidence.experiment)
+    remedy = explain_too_many_samples(evidence.experiment)
     return (f"{call.why}, and {remedy}" for call in calls if call.why not in evidence.verdict.why)
 
 

@@ -92,10 +92,10 @@ def _link(address: str) -> Markup | None:
 
 
 def _ended(evidence: Evidence) -> str:
-    looks, lasts_s = evidence.run.looks, evidence.experiment.duration_s
-    if not evidence.run.aborted or not looks:
+    samples, lasts_s = evidence.run.samples, evidence.experiment.duration_s
+    if not evidence.run.aborted or not samples:
         return ""
-    ended, planned = format_seconds(looks[-1].at_s), format_seconds(lasts_s)
+    ended, planned = format_seconds(samples[-1].at_s), format_seconds(lasts_s)
     return f"ended after {ended} of {planned}; the rest is grey"
 
 

@@ -80,7 +80,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
     troubled = _troubled(hosts)
     vms = vm_accounts(run)
     fault_periods = [(fault.began_s, _until(fault.ended_s, axis)) for fault in shown_faults(run)]
-    ended_s = run.looks[-1].at_s if run.aborted and run.looks else None
+    ended_s = run.samples[-1].at_s if run.aborted and run.samples else None
     groups = [
         group(
             "Faults",
@@ -149,7 +149,7 @@ def axis_of(evidence: Evidence) -> TimeAxis:
     """Return an axis from the first measurement to the end of the experiment or of the run,
     whichever is later.
     """
-    last_s = max((look.at_s for look in evidence.run.looks), default=0.0)
+    last_s = max((sample.at_s for sample in evidence.run.samples), default=0.0)
     return TimeAxis(max(evidence.experiment.duration_s, last_s, 1.0))
 
 

@@ -76,7 +76,7 @@ async def collect_run(
     clock: Clock,
     *,
     snapshot: RunSnapshot,
-    looks: tuple[Measurement, ...],
+    samples: tuple[Measurement, ...],
     faults: tuple[ObservedFault, ...],
     orders: tuple[OperatorRequest, ...],
 ) -> Run:
@@ -119,7 +119,7 @@ async def collect_run(
             outcomes[str(FigureKey("alarms", pattern))] = float(alarms(events, pattern))
     run = replace(
         of_guests,
-        looks=looks,
+        looks=samples,
         began_s=observer.zero_s,
         outcomes=outcomes,
         states=snapshot.states,
@@ -145,10 +145,10 @@ async def collect_run(
     services = await observer.service_results(lasts_s)
     if services:
         services = with_doubts(services, observer.datacenter, run)
-        looks = with_final_gauges(looks, services, requested_services(experiment))
+        samples = with_final_gauges(samples, services, requested_services(experiment))
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):
         outcomes.update(service_outcomes(services, pattern))
-    run = replace(run, looks=looks, outcomes=outcomes, services=services)
+    run = replace(run, looks=samples, outcomes=outcomes, services=services)
     downtimes = [] if run.unrecorded else downtimes_in(run, guests, waits, observer.datacenter)
     outcomes.update(downtime_outcomes(experiment, run, downtimes))
     run = replace(

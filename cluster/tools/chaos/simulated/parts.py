@@ -54,8 +54,8 @@ def _ready_s(loaded: Loaded) -> float:
     """
     experiment, datacenter = loaded.experiment, loaded.datacenter
     started = [vm.spec for vm in datacenter.vms if vm.at_launch]
-    up_s = _HOSTS_UP_S + experiment.look_s + longest_boot_s(datacenter.arrays, started)
-    return up_s + experiment.settle_s + warm_up_s(datacenter, experiment.look_s)
+    up_s = _HOSTS_UP_S + experiment.sample_every_s + longest_boot_s(datacenter.arrays, started)
+    return up_s + experiment.settle_s + warm_up_s(datacenter, experiment.sample_every_s)
 
 
 def extracted(loaded: Loaded) -> Loaded:

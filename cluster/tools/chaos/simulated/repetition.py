@@ -40,7 +40,7 @@ class Repetition:
         loaded = self.loaded
         with settled_datacenter(loaded, observers=observers, interrupted=interrupted) as settled:
             digest = settled.run(loaded.experiment, disturbed=True).digest
-            # The last look in the middle of a tick may be before the end, or before a last skip.
+            # The last sample in the middle of a tick may be before the end, or before a last skip.
             with reading():
                 for observer in observers:
                     observer.observe(settled.world)
@@ -50,7 +50,7 @@ class Repetition:
 def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
     """Write the file, or remove that of an earlier report if this run cannot be repeated."""
     run = evidence.run
-    if not (evidence.digest and run.looks):
+    if not (evidence.digest and run.samples):
         (folder / REPETITION).unlink(missing_ok=True)
         return
     launched = extracted(replace(loaded, experiment=evidence.experiment, part=evidence.part))
@@ -59,7 +59,7 @@ def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
         "digest": evidence.digest,
         "exact": run.left_out is None,
         "began_s": run.began_s,
-        "ended_s": run.began_s + run.looks[-1].at_s,
+        "ended_s": run.began_s + run.samples[-1].at_s,
         **current_origin().to_json(),
         "experiment": record_to_json(launched.experiment),
         "configuration": to_json(launched.datacenter),

@@ -77,7 +77,10 @@ def run_seeds(
             return
         # The parts that the verdict needs; they are sent to every worker.
         beside = Run(
-            control.looks, control.outcomes, aborted=control.aborted, why_spread=control.why_spread
+            control.samples,
+            control.outcomes,
+            aborted=control.aborted,
+            why_spread=control.why_spread,
         )
         campaign = Campaign(
             loaded.with_seed,

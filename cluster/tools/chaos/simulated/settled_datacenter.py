@@ -40,7 +40,7 @@ from cluster.tools.chaos.simulated.parts import as_run_of_estate, extracted
 from cluster.tools.chaos.simulated.shortcuts import Shortcuts
 from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.spec import Experiment
-from fusion.chaos.experiment.verdict import explain_too_many_looks
+from fusion.chaos.experiment.verdict import explain_too_many_samples
 from fusion.errors import FusionError, Refused
 
 #: Limit of the violations that the evidence of a run lists.
@@ -103,7 +103,7 @@ def settled_datacenter(
         if shortcuts and settled.has_settled and (why := shortcuts.why_too_long()):
             raise Refused(
                 f"look: too little time can be skipped because {why}, and "
-                f"{explain_too_many_looks(loaded.experiment)}"
+                f"{explain_too_many_samples(loaded.experiment)}"
             )
         yield settled
 

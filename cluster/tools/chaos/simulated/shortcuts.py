@@ -33,7 +33,7 @@ from fusion.chaos.experiment.close_calls import close_calls
 from fusion.chaos.experiment.evidence import CloseCall, LeftOut, Run
 from fusion.chaos.experiment.figures import FIGURES, Approximation, FigureScope
 from fusion.chaos.experiment.shortcut_errors import ShortcutErrors
-from fusion.chaos.experiment.spec import MOST_LOOKS, Condition, Experiment, PlannedFault
+from fusion.chaos.experiment.spec import MOST_SAMPLES, Condition, Experiment, PlannedFault
 from fusion.chaos.faults.kinds import FailureMode
 from fusion.storage.local_copies import Replicas
 from fusion.vms.guest.client_log import SkippedRequests
@@ -48,7 +48,7 @@ class Shortcuts(TimeSkips):
     """The ``RunShortcuts`` of ``experiment``. Make it before the launch, which it shortens too."""
 
     def __init__(self, world: SimulatedWorld, experiment: Experiment) -> None:
-        super().__init__(world, experiment.look_s)
+        super().__init__(world, experiment.sample_every_s)
         self._experiment = experiment
         conditions = (*experiment.conditions, *experiment.aborts)
         self._judges_loads = any(map(_is_about_loads, conditions))
@@ -81,7 +81,7 @@ class Shortcuts(TimeSkips):
         """Return a clause on what keeps a run from skipping enough time; empty if nothing does."""
         experiment = self._experiment
         exact_s, why = _exact_until_s(experiment.faults)
-        if exact_s / experiment.look_s > MOST_LOOKS:
+        if exact_s / experiment.sample_every_s > MOST_SAMPLES:
             return why
         if experiment.can_run_exactly:
             return ""
@@ -92,7 +92,7 @@ class Shortcuts(TimeSkips):
             return _FILLS_UP.format(short[0])
         if obstacle := self.activity.lasting_obstacle():
             return obstacle
-        if self._least_exact_s() / experiment.look_s > MOST_LOOKS:
+        if self._least_exact_s() / experiment.sample_every_s > MOST_SAMPLES:
             return f"{self.quiet.rare_repetition}, the common multiple of all intervals ('every')"
         return ""
 
@@ -136,7 +136,7 @@ class Shortcuts(TimeSkips):
 
     def left_out(self, run: Run) -> LeftOut:
         found = replace(super().left_out(run), spared_requests=self._elided_requests())
-        if not (run.looks and (found.skips or found.spared_requests)):
+        if not (run.samples and (found.skips or found.spared_requests)):
             return found
         datacenter = self._world.datacenter
         errors = ShortcutErrors(

@@ -117,9 +117,11 @@ def _run_both(
         else:
             with closing(ControlProcess(loaded, datacenter, control_file)) as process:
                 disturbed = run_with_faults()
-                looks = disturbed.run.looks
+                samples = disturbed.run.samples
                 try:
-                    control = process.wait(watcher, interrupted, looks[-1].at_s if looks else 0.0)
+                    control = process.wait(
+                        watcher, interrupted, samples[-1].at_s if samples else 0.0
+                    )
                 except ControlLostError as error:
                     # Without the control, no finding could be blamed on the faults.
                     nothing = Run((), {}, aborted=f"The experiment could not be run: {error}.")

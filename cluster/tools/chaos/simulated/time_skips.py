@@ -28,14 +28,18 @@ _SCANS = 3
 
 
 class TimeSkips:
-    """The ``RunShortcuts`` of experiments, surveys and forecasts, which measure every ``look_s``.
+    """The ``RunShortcuts`` of experiments, surveys and forecasts.
 
     Skipped measurements are not stored. Several equal ones precede a skip, and another one follows
     before the next event, so they would add nothing. See ``QuietTime`` for ``extrapolates``.
     """
 
-    def __init__(self, world: SimulatedWorld, look_s: float, *, extrapolates: bool = False) -> None:
-        self.quiet = QuietTime(world, math.inf, caller_interval_s=look_s, extrapolates=extrapolates)
+    def __init__(
+        self, world: SimulatedWorld, sample_every_s: float, *, extrapolates: bool = False
+    ) -> None:
+        self.quiet = QuietTime(
+            world, math.inf, caller_interval_s=sample_every_s, extrapolates=extrapolates
+        )
         self.activity = Activity(world, extrapolates=extrapolates)
         #: Instant of the world beyond which nothing is skipped. A monitor of the run may move it.
         self.until_s = math.inf
@@ -49,7 +53,7 @@ class TimeSkips:
         #: Clause on why time had to be extrapolated; empty if none was.
         self.why_extrapolated = ""
         self._world = world
-        self._look_s = look_s
+        self._sample_every_s = sample_every_s
 
     def observe(self, world: SimulatedWorld) -> None:
         """Follow the changes before the run, so that the time since the last one counts as calm."""
@@ -65,7 +69,7 @@ class TimeSkips:
     def skip(self, observer: Observer, within_s: float) -> float:
         world = self._world
         self.quiet.follow_changes()
-        is_measured = self.quiet.unchanged_s >= RECENT * self._look_s
+        is_measured = self.quiet.unchanged_s >= RECENT * self._sample_every_s
         until_s = min(world.loop.now_s + within_s, self.until_s)
         if not (is_measured and observer.can_skip and until_s > world.loop.now_s):
             return 0.0
@@ -95,7 +99,9 @@ class TimeSkips:
 
     def _loads_vary(self, within_s: float) -> bool:
         """Return whether a load changes ``within_s``, or so recently that it may be unseen."""
-        scan_s = max(SCAN_EVERY_S, self._world.datacenter.heartbeat_interval_s, self._look_s)
+        scan_s = max(
+            SCAN_EVERY_S, self._world.datacenter.heartbeat_interval_s, self._sample_every_s
+        )
         agents = self._world.supply.living_agents()
         return any(agent.has_loads_that_vary(within_s, _SCANS * scan_s) for agent in agents)
 
@@ -125,8 +131,8 @@ class ExtrapolatingSkips(TimeSkips):
     A fault that acts by chance is an exception: one calm period says nothing about the next.
     """
 
-    def __init__(self, world: SimulatedWorld, look_s: float) -> None:
-        super().__init__(world, look_s, extrapolates=True)
+    def __init__(self, world: SimulatedWorld, sample_every_s: float) -> None:
+        super().__init__(world, sample_every_s, extrapolates=True)
 
     def _accepts(self, skip: Skip, requests: SkippedRequests | None) -> bool:
         if acting_by_chance(self._world):

@@ -338,7 +338,7 @@ class TrialResult:
         refused = [it for it in first_faults if not it.observed and it.ended_s == it.began_s]
         problem = run.aborted or "; ".join(run.violations[:1]) or explain_unapplied(refused)
         outages = {service.name: service.at_worst for service in run.services}
-        if outages_last and run.looks:
+        if outages_last and run.samples:
             outages = {
                 name: _continued(outage, run.lasted_s, case.end_s)
                 for name, outage in outages.items()

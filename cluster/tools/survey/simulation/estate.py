@@ -13,7 +13,13 @@ from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.analysis.failures import Failure, host_death
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, TrialMethod, TrialResult
 from cluster.tools.survey.simulation.shortcuts import quickest_method
-from cluster.tools.survey.simulation.trial import LOOK_S, Trial, TrialRequest, Worlds, launched
+from cluster.tools.survey.simulation.trial import (
+    SAMPLE_EVERY_S,
+    Trial,
+    TrialRequest,
+    Worlds,
+    launched,
+)
 from fusion.cells.extraction import only_clusters
 from fusion.cells.split import Cell, FaultReach
 from fusion.cells.spread import SharedArrays
@@ -90,9 +96,9 @@ class Estate:
         """
         launches = [worlds.settled(TrialMethod.EXACT) for worlds in own_worlds]
         settled_s = max((it.world.loop.now_s for it in launches if it.has_settled), default=0.0)
-        begins_s = settled_s + warm_up_s(self.datacenter, LOOK_S)
+        begins_s = settled_s + warm_up_s(self.datacenter, SAMPLE_EVERY_S)
         for worlds in own_worlds:
-            worlds.settle_until(begins_s - warm_up_s(worlds.loaded.datacenter, LOOK_S))
+            worlds.settle_until(begins_s - warm_up_s(worlds.loaded.datacenter, SAMPLE_EVERY_S))
 
     def quickest_method(self) -> TrialMethod:
         """Return the method with most shortcuts that suits any cell, or the whole."""

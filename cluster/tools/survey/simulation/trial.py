@@ -54,7 +54,7 @@ from cluster.tools.survey.simulation.shortcuts import depends_on_order, pinned_v
 from fusion.availability.services.clients import EVERY_S
 from fusion.cells.spread import hits_manager
 from fusion.chaos.experiment.evidence import Measurement, Run
-from fusion.chaos.experiment.recovery import CALM_LOOKS, all_answered
+from fusion.chaos.experiment.recovery import CALM_SAMPLES, all_answered
 from fusion.chaos.experiment.shortcut_errors import PROMPT
 from fusion.health.vm_fates.fates import Until, VmFate
 from fusion.policy.availability.restart_plan import Starter, restart_plans
@@ -63,8 +63,8 @@ from fusion.spec import Datacenter
 from fusion.storage.pool_spec import Condition
 from fusion.vms.guest_faults.faults import GuestFault
 
-#: Time between two measurements, which the runner of experiments calls looks.
-LOOK_S = 1.0
+#: Time between two samples.
+SAMPLE_EVERY_S = 1.0
 
 #: Share of the time between two samples of DRS for which a VM without room waits on average.
 AVERAGE_PHASE = 0.5
@@ -216,7 +216,10 @@ class Trial:
         # The monitor decides on the repair and on the end, so the experiment plans neither.
         endless = replace(case, lasted_s=NEVER_S)
         experiment = replace(
-            self.loaded.experiment, faults=endless.faults(), duration_s=endless.end_s, look_s=LOOK_S
+            self.loaded.experiment,
+            faults=endless.faults(),
+            duration_s=endless.end_s,
+            look_s=SAMPLE_EVERY_S,
         )
         record = settled.run(
             experiment,
@@ -255,7 +258,9 @@ class _RunMonitor:
 
     def __init__(self, case: Case, world: SimulatedWorld, kind: _RunKind) -> None:
         #: Skips time in which the world only waits, up to its ``until_s``, an instant of the world.
-        self.skips = (TimeSkips if kind is _RunKind.SHORT else ExtrapolatingSkips)(world, LOOK_S)
+        self.skips = (TimeSkips if kind is _RunKind.SHORT else ExtrapolatingSkips)(
+            world, SAMPLE_EVERY_S
+        )
         #: The long runs that would meet a late effect which this run has not waited for.
         self.runs_with_late_effects: set[_RunKind] = set()
         #: Whether the run has ended with outages that would have gone on.
@@ -287,17 +292,17 @@ class _RunMonitor:
         #: Instant from which each measurement has the requests of its own interval.
         self._measured_since_s = 0.0
 
-    def is_finished(self, looks: Sequence[Measurement]) -> bool:
+    def is_finished(self, samples: Sequence[Measurement]) -> bool:
         """Take the run through its phases. Return whether it is to end now."""
-        if not looks:
+        if not samples:
             self._began_s = self._world.loop.now_s
         self._now_s = self._world.loop.now_s - self._began_s
         if self._has_disk_timeouts:
             self._note_timeouts()
         self.array_loads.observe(self._world)
-        is_served = all_answered(looks, max(self._measured_since_s, self._case.last_s))
+        is_served = all_answered(samples, max(self._measured_since_s, self._case.last_s))
 
-        awaits_last_failure = self._now_s <= self._case.last_s + LOOK_S
+        awaits_last_failure = self._now_s <= self._case.last_s + SAMPLE_EVERY_S
         if awaits_last_failure:
             # The question lets DRS act as it would. The runner ends each skip at the next failure.
             self._watch.is_calm(awaits_plans=True, awaits_late_effects=False)
@@ -315,10 +320,10 @@ class _RunMonitor:
                 self.outages_last = not is_served
                 return True
             # Clients whose requests are elided have to send again for AWAKE_S before the repair.
-            self._repair_s = self._now_s + AWAKE_S + LOOK_S / 2
+            self._repair_s = self._now_s + AWAKE_S + SAMPLE_EVERY_S / 2
             return False
 
-        is_around_repair = self._now_s <= self._repair_s + CALM_LOOKS * LOOK_S
+        is_around_repair = self._now_s <= self._repair_s + CALM_SAMPLES * SAMPLE_EVERY_S
         if is_around_repair:
             self.skips.until_s = -math.inf  # nothing is skipped
             return False
@@ -330,29 +335,31 @@ class _RunMonitor:
         self.outages_last = is_calm and not is_served
         return is_calm
 
-    def is_repair_due(self, looks: Sequence[Measurement]) -> bool:
+    def is_repair_due(self, samples: Sequence[Measurement]) -> bool:
         return self._now_s >= self._repair_s
 
     def expects_change(self) -> bool:
         """Return whether a failure may begin or be repaired within ``AWAKE_S``, or has just."""
         changes_s = (*(at_s for at_s, _ in self._case.failures), self._repair_s)
-        return any(-LOOK_S <= at_s - self._now_s <= AWAKE_S + LOOK_S for at_s in changes_s)
+        return any(
+            -SAMPLE_EVERY_S <= at_s - self._now_s <= AWAKE_S + SAMPLE_EVERY_S for at_s in changes_s
+        )
 
-    def choose_detail(self, looks: Sequence[Measurement]) -> Detail:
+    def choose_detail(self, samples: Sequence[Measurement]) -> Detail:
         """Return how little the next measurement may show without changing the run's course."""
         settles_in_s = self.skips.activity.settled_s - self._world.loop.now_s
         # Services are measured only for readers, and the world is about to be asked about them.
-        is_about_to_settle = 0.0 < settles_in_s < CALM_LOOKS * LOOK_S
-        if self.expects_change() or is_about_to_settle or len(looks) % _FULL_EVERY == 0:
+        is_about_to_settle = 0.0 < settles_in_s < CALM_SAMPLES * SAMPLE_EVERY_S
+        if self.expects_change() or is_about_to_settle or len(samples) % _FULL_EVERY == 0:
             return Detail.ALL
         awaits_restarts = self._now_s < min(
             self._case.last_s + self._case.restart_s, self._repair_s
         )
-        stays_busy = settles_in_s > (CALM_LOOKS + 2) * LOOK_S
+        stays_busy = settles_in_s > (CALM_SAMPLES + 2) * SAMPLE_EVERY_S
         if awaits_restarts and stays_busy:
             # The next measurement of requests also reads those that this one leaves. So only the
             # one after that can show that everybody is served.
-            self._measured_since_s = self._now_s + 1.5 * LOOK_S
+            self._measured_since_s = self._now_s + 1.5 * SAMPLE_EVERY_S
             return Detail.NONE
         return Detail.REQUESTS
 

@@ -64,7 +64,7 @@ def judged(file, causes, *conditions, share=1.0):
     shop = account("shop", 20, *causes, kind=AccountKind.SERVICE, share=share)
     leaders = (ServiceLeader(0, "db-1"), ServiceLeader(25, "db-2"))
     run = Run(
-        looks=passed().run.looks,
+        looks=passed().run.samples,
         outcomes={"service_lost_s": shop.lost_s, "rpo_s": 0, "rpo_s@web": 0, "alarms": 1},
         faults=passed().run.faults,
         services=(service_result("shop", shop.lost_s, shop.lost_s, 0, leaders=leaders),),

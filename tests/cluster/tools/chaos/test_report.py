@@ -116,7 +116,7 @@ class TestEveryReport:
         document = json.loads(text)
         assert document["verdict"] == evidence.verdict.judgement
         assert document["seed"] == evidence.seed
-        assert len(document["run"]["looks"]) == len(evidence.run.looks)
+        assert len(document["run"]["looks"]) == len(evidence.run.samples)
         assert len(document["run"]["recoveries"]) == len(evidence.run.recoveries)
 
 
@@ -401,9 +401,9 @@ class TestMoments:
     def test_all_run_again_when_no_look_after_finds_fewer(self) -> None:
         run = chaos_evidence.passed().run
         assert recovered_after_s(run) == 43.0 - STRUCK_S
-        again = (*run.looks, Measurement(LASTS_S + 1, {"vms_running_share": 0.9}))
+        again = (*run.samples, Measurement(LASTS_S + 1, {"vms_running_share": 0.9}))
         assert recovered_after_s(replace(run, looks=again)) is None
-        steady = tuple(look for look in run.looks if look.values["vms_running_share"] == 1.0)
+        steady = tuple(look for look in run.samples if look.values["vms_running_share"] == 1.0)
         assert recovered_after_s(replace(run, looks=steady)) is None
 
 

@@ -44,7 +44,7 @@ def test_outages_are_those_of_the_report(kind: FaultKind, tmp_path: Path) -> Non
     for (row, period), step in zip(listed, shop.outages, strict=True):
         assert levels(step.from_s + 0.01, step.to_s - 0.01) <= {"outage"}
         assert period["began"] - run.began_s == pytest.approx(step.from_s, abs=0.01)
-        if step.to_s < run.looks[-1].at_s - 1.0:
+        if step.to_s < run.samples[-1].at_s - 1.0:
             assert period["ended"] - run.began_s == pytest.approx(step.to_s, abs=0.01)
         assert row["faults"] == [{"kind": kind.value, "targets": list(fault.targets)}]
     assert all(outage.phases[0].fault.kind == kind for outage in outages_of(run))

@@ -22,7 +22,7 @@ ALLOWED_S = 10
 
 
 def span_of(run: Run) -> Period:
-    return run.began_s, run.began_s + run.looks[-1].at_s
+    return run.began_s, run.began_s + run.samples[-1].at_s
 
 
 def check_report(findings: Findings, truth: Truth, evidence: Evidence) -> None:
@@ -65,7 +65,7 @@ def _check_gauges(findings: Findings, truth: Truth, run: Run) -> None:
     running = [truth.periods(lambda it, vm=vm: vm in it.running) for vm in truth.vms]
     # The last request of a client decides about a VM on a silent host.
     lag_s = notice_s(truth) + max((it.every_s for it in truth.world.datacenter.clients), default=0)
-    for look in run.looks:
+    for look in run.samples:
         at_s = run.began_s + look.at_s
         around = at_s - lag_s, at_s + 1.0
         if count := look.values.get("vms_running"):
