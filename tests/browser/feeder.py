@@ -76,7 +76,7 @@ class Feeder:
         self._sent += 1
         sample = self._sent % SAMPLES
         host_load, vm_load = self._host_loads[sample], self._vm_loads[sample]
-        (host_look, vm_look), patch = self._none, Patch()
+        (host_state, vm_state), patch = self._none, Patch()
         if self._sent == 1:
             patch.tables["vms"] = self._names
             patch.tables |= self._first.tables
@@ -85,7 +85,7 @@ class Feeder:
             event = [now_s, "info", "host.reconnected", f"host-{sample + 1:04d}", "is back"]
             patch.logs["events"] = [event]
         return StateSample(
-            Frame(now_s, host_look, host_load, self._homes, vm_look, vm_load, host_load), patch
+            Frame(now_s, host_state, host_load, self._homes, vm_state, vm_load, host_load), patch
         )
 
     async def add_accounts(self, sample: StateSample) -> None:

@@ -9,10 +9,10 @@ takes hardly any room once it is deflated. All numbers are little-endian.
 | 4 | number of VMs |
 | 1 | 1: the VRM does not answer, and the columns are those of the frame before |
 | 3 | number of hosts that have rows after those of the first frame, since they were added |
-| 1 for each host | ``host_look``: its ``HostDisplayState`` |
+| 1 for each host | ``host_state``: its ``HostDisplayState`` |
 | 1 for each host | load of its processors, 255 is full |
 | 2 for each VM | row of its host, or of the last one that it had; 65535: none yet |
-| 1 for each VM | ``vm_look``: its ``VmDisplayState`` |
+| 1 for each VM | ``vm_state``: its ``VmDisplayState`` |
 | 1 for each VM | load of its vCPUs, 255 is full |
 | 1 for each host | what its VMs want of its processors, in per cent; 255 at most |
 """
@@ -38,10 +38,10 @@ class Frame:
     """Columns of one instant."""
 
     time_s: float
-    host_look: NDArray[np.uint8]
+    host_state: NDArray[np.uint8]
     host_load: NDArray[np.uint8]
     vm_host: NDArray[np.uint16]
-    vm_look: NDArray[np.uint8]
+    vm_state: NDArray[np.uint8]
     vm_load: NDArray[np.uint8]
     host_demand: NDArray[np.uint8]
     gap: bool = False
@@ -57,22 +57,22 @@ class Frame:
         """Return this frame with rows for ``count`` hosts, of which the further ones are absent."""
         return replace(
             self,
-            host_look=grown(self.host_look, count, HostDisplayState.ABSENT),
+            host_state=grown(self.host_state, count, HostDisplayState.ABSENT),
             host_load=grown(self.host_load, count),
             host_demand=grown(self.host_demand, count),
         )
 
     def packed(self, before: Frame, added: int = 0) -> bytes:
         """Return this frame as its difference from ``before``, which has at most as many rows."""
-        vms = len(self.vm_look)
+        vms = len(self.vm_state)
         return _HEAD.pack(self.time_s, vms, self.gap | added << 8) + b"".join(
             (now ^ grown(then, len(now))).tobytes()
             for now, then in zip(self._columns(), before._columns(), strict=True)
         )
 
     def _columns(self) -> tuple[NDArray[np.uint8] | NDArray[np.uint16], ...]:
-        vms = self.vm_host, self.vm_look, self.vm_load
-        return self.host_look, self.host_load, *vms, self.host_demand
+        vms = self.vm_host, self.vm_state, self.vm_load
+        return self.host_state, self.host_load, *vms, self.host_demand
 
 
 def coarser(load: NDArray[np.uint8]) -> NDArray[np.uint8]:

@@ -69,7 +69,7 @@ class History:
             self._first_s = frame.time_s
         self._open.append(self._packed(frame, Frame.empty(self._hosts)) if whole else packed)
         self._before = frame
-        by_state = np.bincount(frame.vm_look, minlength=len(VmDisplayState)).tolist()
+        by_state = np.bincount(frame.vm_state, minlength=len(VmDisplayState)).tolist()
         self.counts.append([round(frame.time_s, _DIGITS), *by_state, int(frame.gap)])
         self._trim(frame.time_s)
         return packed
@@ -79,7 +79,7 @@ class History:
         return self._packed(self._before, Frame.empty(self._hosts))
 
     def _packed(self, frame: Frame, before: Frame) -> bytes:
-        return frame.packed(before, added=len(frame.host_look) - self._hosts)
+        return frame.packed(before, added=len(frame.host_state) - self._hosts)
 
     @property
     def first_s(self) -> float:

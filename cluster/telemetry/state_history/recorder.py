@@ -143,6 +143,7 @@ class Recorder:
             if self._began_anew(states, frame):
                 frame = replace(self._last, time_s=states.now_s, gap=True)
             elif changes := host_changes(frame, self._last):
+                # This stored key has the changes of the hosts' display states.
                 patch.logs["host_looks"] = changes
             await self._waits.follow(states, PATIENCE_S)
             await self._read_sections(states, patch)
@@ -200,19 +201,19 @@ class Recorder:
             self._generation = states.generation
         if states.now_s - self._began_s > self._reports_s:
             return False
-        unheard = frame.host_look == HostDisplayState.SILENT
-        return bool((unheard & (self._last.host_look == HostDisplayState.IN_USE)).any())
+        unheard = frame.host_state == HostDisplayState.SILENT
+        return bool((unheard & (self._last.host_state == HostDisplayState.IN_USE)).any())
 
 
 def host_changes(frame: Frame, before: Frame) -> list[list[float]]:
     """Return hosts whose display state has changed, with the number of VMs that are on there."""
-    changed = np.flatnonzero(frame.host_look != before.host_look)
+    changed = np.flatnonzero(frame.host_state != before.host_state)
     if not len(changed):
         return []
-    here = frame.vm_host[~np.isin(frame.vm_look, NOT_ON_HOST)]
+    here = frame.vm_host[~np.isin(frame.vm_state, NOT_ON_HOST)]
     vms = np.bincount(here, minlength=NO_HOST + 1)
     return [
-        [round(frame.time_s, 2), int(row), int(frame.host_look[row]), int(vms[row])]
+        [round(frame.time_s, 2), int(row), int(frame.host_state[row]), int(vms[row])]
         for row in changed
     ]
 

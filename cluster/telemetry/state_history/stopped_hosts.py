@@ -35,18 +35,18 @@ def stopped_by(faults: Iterable[Mapping[str, Any]]) -> Iterator[str]:
 def silenced(frame: Frame, row_of: Mapping[str, int], stopped: Iterable[str]) -> Frame:
     """Return ``frame`` with the hosts ``stopped`` silent, and their VMs with them."""
     rows = [row_of[name] for name in set(stopped) if name in row_of]
-    hosts = [row for row in rows if frame.host_look[row] in REPORTING]
+    hosts = [row for row in rows if frame.host_state[row] in REPORTING]
     if not hosts:
         return frame
-    host_states, host_load = frame.host_look.copy(), frame.host_load.copy()
+    host_states, host_load = frame.host_state.copy(), frame.host_load.copy()
     host_states[hosts], host_load[hosts] = HostDisplayState.SILENT, 0
     lost = np.isin(frame.vm_host, hosts) & np.isin(
-        frame.vm_look, (VmDisplayState.RUNS, VmDisplayState.MOVES)
+        frame.vm_state, (VmDisplayState.RUNS, VmDisplayState.MOVES)
     )
-    vm_states = np.where(lost, np.uint8(VmDisplayState.SILENT), frame.vm_look)
+    vm_states = np.where(lost, np.uint8(VmDisplayState.SILENT), frame.vm_state)
     vm_load = np.where(lost, np.uint8(0), frame.vm_load)
     return replace(
-        frame, host_look=host_states, host_load=host_load, vm_look=vm_states, vm_load=vm_load
+        frame, host_state=host_states, host_load=host_load, vm_state=vm_states, vm_load=vm_load
     )
 
 
@@ -68,12 +68,12 @@ class SitePower:
         if not self._was_lost:
             return frame
         hosts = HostDisplayState.FAILED if self._losses else HostDisplayState.BOOTS
-        stays = np.isin(frame.vm_look, (*NOT_ON_HOST, VmDisplayState.ABANDONED))
+        stays = np.isin(frame.vm_state, (*NOT_ON_HOST, VmDisplayState.ABANDONED))
         return replace(
             frame,
-            host_look=np.full_like(frame.host_look, hosts),
+            host_state=np.full_like(frame.host_state, hosts),
             host_load=np.zeros_like(frame.host_load),
             host_demand=np.zeros_like(frame.host_demand),
-            vm_look=np.where(stays, frame.vm_look, np.uint8(VmDisplayState.SILENT)),
+            vm_state=np.where(stays, frame.vm_state, np.uint8(VmDisplayState.SILENT)),
             vm_load=np.zeros_like(frame.vm_load),
         )

@@ -15,7 +15,7 @@ from cluster.frontends.http.bodies import read_body
 from cluster.runtime.log import Logger
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import Key, read_document, text, values_of
-from cluster.tools.console.offers import look_at_host, look_at_vm, new_vm_defaults
+from cluster.tools.console.offers import describe_host, describe_vm, new_vm_defaults
 from cluster.tools.console.orders import ORDERS, Json
 from cluster.tools.console.page_connection import Away, PageConnection
 from fusion.errors import InvalidInput
@@ -82,14 +82,14 @@ class RequestDispatcher:
         return [do for do, right in rights.items() if right in visitor.rights]
 
     async def _describe_vm(self, document: Json) -> Json:
-        return await look_at_vm(PageConnection(self._connection), _named(document, "vm"))
+        return await describe_vm(PageConnection(self._connection), _named(document, "vm"))
 
     async def _describe_new_vm(self, document: Json) -> Json:
         values_of(document, {})
         return new_vm_defaults()
 
     async def _describe_host(self, document: Json) -> Json:
-        return await look_at_host(PageConnection(self._connection), _named(document, "host"))
+        return await describe_host(PageConnection(self._connection), _named(document, "host"))
 
     async def _list_rolls(self, document: Json) -> Json:
         values_of(document, {})

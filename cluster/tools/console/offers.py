@@ -79,7 +79,7 @@ def new_vm_defaults() -> Json:
     return {"vcpus": usual.vcpus, "memory": size(usual.memory, "memory"), "percent": usual.percent}
 
 
-async def look_at_vm(connection: Connection, name: str) -> Json:
+async def describe_vm(connection: Connection, name: str) -> Json:
     """Return a VM as it is, with its snapshots and the orders that it would accept."""
     found = await connection.vms([name])
     if not found:
@@ -116,7 +116,7 @@ async def look_at_vm(connection: Connection, name: str) -> Json:
     }
 
 
-async def look_at_host(connection: Connection, name: str) -> Json:
+async def describe_host(connection: Connection, name: str) -> Json:
     """Return a host as it is, with the orders that it would accept."""
     found = await connection.hosts([name])
     if not found:

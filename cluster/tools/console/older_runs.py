@@ -94,13 +94,15 @@ class TableRun:
         away = not vms and all(row["state"] == "powered-off" for row in hosts)
         if away and any(row.get("on") == "1" for row in hosts):  # the VRM had no records
             return replace(last, time_s=time_s, gap=True)
-        host_look, host_load = last.host_look.copy(), last.host_load.copy()
+        host_state, host_load = last.host_state.copy(), last.host_load.copy()
         demand = last.host_demand.copy()
         for row in hosts:
             at = self._hosts[row["host"]]
-            host_look[at] = _look(HOST_DISPLAY_STATES, pb.HostState, "HOST_STATE_", row["state"])
+            host_state[at] = _display_state(
+                HOST_DISPLAY_STATES, pb.HostState, "HOST_STATE_", row["state"]
+            )
             full = self._figure("hosts", row, "cpu_capacity_mhz")
-            if host_look[at] not in REPORTING or not full:
+            if host_state[at] not in REPORTING or not full:
                 host_load[at] = demand[at] = 0
                 continue
             host_load[at] = min(255, round(255 * self._figure("hosts", row, "cpu_used_mhz") / full))
@@ -113,22 +115,22 @@ class TableRun:
         count = len(self._names)
         vm_host = np.full(count, NO_HOST, np.uint16)
         vm_host[: len(last.vm_host)] = last.vm_host
-        vm_look, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
+        vm_state, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
         for missing in self._vms.keys() - {row["vm"] for row in vms}:
             if self._until_s[missing] > time_s:  # else it was deleted
                 at = self._vms[missing]
-                vm_look[at], vm_load[at] = last.vm_look[at], last.vm_load[at]
+                vm_state[at], vm_load[at] = last.vm_state[at], last.vm_load[at]
         for row in vms:
             at, host = self._vms[row["vm"]], self._hosts.get(row["host"])
             if host is not None:
                 vm_host[at] = host
-            there = None if host is None else HostDisplayState(int(host_look[host]))
-            look = _vm_look(row["state"], there)
-            vm_look[at] = look
-            if look in (VmDisplayState.RUNS, VmDisplayState.MOVES):
+            there = None if host is None else HostDisplayState(int(host_state[host]))
+            shown = _vm_display_state(row["state"], there)
+            vm_state[at] = shown
+            if shown in (VmDisplayState.RUNS, VmDisplayState.MOVES):
                 used = self._figure("vms", row, "cpu_used_mhz") / self._cpu_mhz[row["vm"]]
                 vm_load[at] = round(255 * min(1.0, used))
-        return Frame(time_s, host_look, host_load, vm_host, vm_look, vm_load, demand)
+        return Frame(time_s, host_state, host_load, vm_host, vm_state, vm_load, demand)
 
     def _document(self, configuration: Mapping[str, Any]) -> dict[str, Any]:
         racks = sorted(set(self._racks.values())) or ["all hosts"]
@@ -208,19 +210,19 @@ class TableRun:
             ) from None
 
 
-def _look(table: Any, states: Any, prefix: str, state: str) -> int:
-    """Return the look of a state that a table names; an unknown one is that of the number 0."""
+def _display_state(table: Any, states: Any, prefix: str, state: str) -> int:
+    """Return the display state for a state's name. An unknown name counts as the number 0."""
     name = prefix + state.strip().upper().replace("-", "_")
     return int(table[states.Value(name) if name in states.keys() else 0])  # noqa: SIM118
 
 
-def _vm_look(state: str, host: HostDisplayState | None) -> VmDisplayState:
-    look = VmDisplayState(_look(VM_DISPLAY_STATES, pb.VmState, "VM_STATE_", state))
-    if look in (VmDisplayState.RUNS, VmDisplayState.MOVES) and host == HostDisplayState.SILENT:
+def _vm_display_state(state: str, host: HostDisplayState | None) -> VmDisplayState:
+    shown = VmDisplayState(_display_state(VM_DISPLAY_STATES, pb.VmState, "VM_STATE_", state))
+    if shown in (VmDisplayState.RUNS, VmDisplayState.MOVES) and host == HostDisplayState.SILENT:
         return VmDisplayState.SILENT
-    if look == VmDisplayState.WAITS and host == HostDisplayState.IN_USE:
+    if shown == VmDisplayState.WAITS and host == HostDisplayState.IN_USE:
         return VmDisplayState.BOOTS
-    return VmDisplayState.WAITS if look == VmDisplayState.BOOTS and host is None else look
+    return VmDisplayState.WAITS if shown == VmDisplayState.BOOTS and host is None else shown
 
 
 def _sizes(

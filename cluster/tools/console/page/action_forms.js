@@ -22,7 +22,7 @@ export function forgetAnswers() {
 }
 
 /** What the server knows of a thing: its exact state, and what would work. @param {Page} page @param {Thing} thing */
-const look = (page, { role, name }) => answers.get(page, { do: `${role}.look`, [role]: name }, 2000);
+const describe = (page, { role, name }) => answers.get(page, { do: `${role}.look`, [role]: name }, 2000);
 
 /** @param {string} title @param {Child} more @param {() => void} close */
 const Head = (title, more, close) =>
@@ -30,7 +30,7 @@ const Head = (title, more, close) =>
 
 /** @param {Page} page @param {Thing} thing @param {() => void} close */
 export function ActionList(page, thing, close) {
-  const { found, refusal } = look(page, thing), { go } = page;
+  const { found, refusal } = describe(page, thing), { go } = page;
   if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading …")];
   const offers = Object.keys(ACTIONS).filter((name) => found.offers.includes(name) && may(name)),
     first = found.snapshots?.length > 0;
@@ -79,7 +79,7 @@ let draft = /** @type {{ of: string, [field: string]: any }} */ ({ of: "" });
 /** @param {Page} page @param {Thing} thing @param {() => void} close */
 export function ActionForm(page, thing, close) {
   const { state, go } = page, [name, ...rest] = (state.form ?? "").split(" "), of = `${state.menu} ${state.form}`;
-  const { found, refusal } = look(page, thing), action = ACTIONS[name];
+  const { found, refusal } = describe(page, thing), action = ACTIONS[name];
   if (draft.of !== of) draft = { of };
   if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading …")];
   const title = name === "snapshot.restore" ? "Restore a snapshot" : action?.name ?? name;

@@ -8,19 +8,19 @@ export const LEVELS = 24;
 export const LINE_COLOURS = 8;
 const NAMES = /** @type {const} */ (["paper", "card", "rule", "ink", "quiet", "faint", "accent", "slot", "dead", "raised", "lost", "waits",
   "boots", "moves", "stopped"]);
-/** Colours of VMs by look; those that work have one by their load. */
-export const LOOK_COLOURS = /** @type {const} */ (["accent", "lost", "waits", "boots", "moves", "stopped", "faint", "quiet", "quiet", "accent", "lost", "lost", "faint", "lost"]);
+/** Colours of VMs by display state; those that work have one by their load. */
+export const STATE_COLOURS = /** @type {const} */ (["accent", "lost", "waits", "boots", "moves", "stopped", "faint", "quiet", "quiet", "accent", "lost", "lost", "faint", "lost"]);
 
 /**
  * @typedef {{ [name in typeof NAMES[number]]: string } & { theme: string, light: boolean, font: string, ramp: string[], lines: string[],
- *   pixels: number[], rampPixels: number[] }} Look `pixels` has the colours of VMs by look, for lights
+ *   pixels: number[], rampPixels: number[] }} Palette `pixels` has the colours of VMs by display state, for lights
  * @typedef {{ c: CanvasRenderingContext2D, width: number, height: number }} Prepared
  */
 
-/** Colours of the last theme: reading them takes longer than drawing a rack. @type {Look | null} */
+/** Colours of the last theme: reading them takes longer than drawing a rack. @type {Palette | null} */
 let known = null;
 
-/** Colours of the page for canvases, with the scale of loads in steps. @returns {Look} */
+/** Colours of the page for canvases, with the scale of loads in steps. @returns {Palette} */
 export function colours() {
   const theme = document.documentElement.dataset.theme ?? "";
   if (known?.theme === theme) return known;
@@ -32,7 +32,7 @@ export function colours() {
     return `rgb(${stops[k].map((c, j) => Math.round(c + (stops[k + 1][j] - c) * part))})`;
   });
   return (known = { ...found, theme, light: theme === "light", font: get("sans"), ramp, lines: Array.from({ length: LINE_COLOURS }, (_, n) => get(`line-${n}`)),
-    pixels: LOOK_COLOURS.map((name) => pixel(found[name])), rampPixels: ramp.map(pixel) });
+    pixels: STATE_COLOURS.map((name) => pixel(found[name])), rampPixels: ramp.map(pixel) });
 }
 
 /** @param {string} colour */

@@ -1,6 +1,6 @@
 /**
  * A line for each VM that changed its host in the last seconds; if many did, one band from rack to rack.
- * @import { Look } from "./canvas.js"
+ * @import { Palette } from "./canvas.js"
  * @import { Plan } from "./plan.js"
  * @import { Run } from "./run.js"
  */
@@ -24,8 +24,8 @@ export function drawFlight(c, { hosts, slot: { w, h } }, from, to) {
   arc(c, a.x + w / 2, a.y + down, b.x + w / 2, b.y + down);
 }
 
-/** @param {CanvasRenderingContext2D} c @param {Look} look @param {Run} run @param {number} index @param {Plan} plan */
-export function drawFlights(c, look, run, index, plan) {
+/** @param {CanvasRenderingContext2D} c @param {Palette} palette @param {Run} run @param {number} index @param {Plan} plan */
+export function drawFlights(c, palette, run, index, plan) {
   const { frames, about } = run, now = frames[index], all = about.hosts.length, moves = /** @type {[number, number, number][]} */ ([]);
   for (let i = index; i > 0 && now.time - frames[i].time < LASTS_S; i--) {
     const { vmHost, time } = frames[i], before = frames[i - 1].vmHost;
@@ -33,7 +33,7 @@ export function drawFlights(c, look, run, index, plan) {
       if (vmHost[vm] !== before[vm] && before[vm] < all && vmHost[vm] < all) moves.push([before[vm], vmHost[vm], now.time - time]);
   }
   c.lineCap = "round";
-  c.strokeStyle = c.fillStyle = look.accent;
+  c.strokeStyle = c.fillStyle = palette.accent;
   if (moves.length <= MOST_LINES)
     for (const [from, to, age] of moves) {
       c.globalAlpha = .85 - age * .25;

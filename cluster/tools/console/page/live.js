@@ -1,5 +1,5 @@
 /**
- * Connection to the server of a running datacenter: one stream, which ends while nobody looks.
+ * Connection to the server of a running datacenter: one stream, which ends while nobody is watching.
  * `cluster/tools/console/broadcast.py` has the format.
  * @import { Trouble } from "./types.js"
  */
@@ -62,7 +62,7 @@ export class Live {
     } catch (error) {
       if (this.stop === stop && !stop.signal.aborted && !(error instanceof TypeError)) console.error(error);
     }
-    if (this.stop !== stop) return; // nobody looks any more
+    if (this.stop !== stop) return; // nobody is watching any more
     this.stop = null;
     const wait = WAIT[Math.min(this.failed++, WAIT.length - 1)];
     this.trouble = { next: Date.now() + wait, reason };

@@ -32,14 +32,14 @@ export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY
 export const working = (count) => count[RUNS] + count[MOVES] + count[PROTECTED];
 /** VMs that should work and do not. Those that an operator stopped are none. @param {ArrayLike<number>} count */
 export const affectedVms = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED] + count[FROZEN];
-/** Whether a failure keeps a host from its work. @param {number} look */
-export const isDown = (look) => look === SILENT || look === FAILED || look === ISOLATED || look === NO_QUORUM;
-/** Whether `fusion status` counts a host as normal. @param {number} look */
-export const isInUse = (look) => look === IN_USE || look === STORAGE_LESS;
-/** One word for the states of hosts that have trouble. @param {number[]} looks */
-export const troubleOf = (looks) => (new Set(looks).size > 1 ? "affected" : looks[0] === NO_QUORUM ? "without quorum" : HOST_STATES[looks[0]]);
-/** Whether a host says how much it has to do. @param {number} look */
-export const reports = (look) => look === IN_USE || look === MAINTENANCE || look === STORAGE_LESS;
+/** Whether a failure keeps a host from its work. @param {number} displayState */
+export const isDown = (displayState) => displayState === SILENT || displayState === FAILED || displayState === ISOLATED || displayState === NO_QUORUM;
+/** Whether `fusion status` counts a host as normal. @param {number} displayState */
+export const isInUse = (displayState) => displayState === IN_USE || displayState === STORAGE_LESS;
+/** One word for the states of hosts that have trouble. @param {number[]} displayStates */
+export const troubleOf = (displayStates) => (new Set(displayStates).size > 1 ? "affected" : displayStates[0] === NO_QUORUM ? "without quorum" : HOST_STATES[displayStates[0]]);
+/** Whether a host says how much it has to do. @param {number} displayState */
+export const reports = (displayState) => displayState === IN_USE || displayState === MAINTENANCE || displayState === STORAGE_LESS;
 /** States that recorded frames have. `reachability.js` adds the last one. */
 const RECORDED_STATES = UNREACHABLE;
 const HEAD = 16;

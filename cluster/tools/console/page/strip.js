@@ -1,6 +1,6 @@
 /**
  * The timeline: a picture of the whole course, with a playhead.
- * @import { Look } from "./canvas.js"
+ * @import { Palette } from "./canvas.js"
  * @import { Run } from "./run.js"
  */
 import { colours, prepare, write } from "./canvas.js";
@@ -52,23 +52,23 @@ function worst({ counts, first, last }, width) {
  * @param {number} now
  */
 export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched = run.about.changes?.[0]?.[0] } = {}) {
-  const { c, width, height } = prepare(canvas), look = colours(), bottom = height - (height > 45 ? 18 : 5), head = height > 45 ? 20 : 14,
-    top = head + 4 + drawServices(c, look, run, width, head, Math.min(LANES, (bottom - head - 12) / LANE | 0), now),
+  const { c, width, height } = prepare(canvas), palette = colours(), bottom = height - (height > 45 ? 18 : 5), head = height > 45 ? 20 : 14,
+    top = head + 4 + drawServices(c, palette, run, width, head, Math.min(LANES, (bottom - head - 12) / LANE | 0), now),
     columns = worst(run, width), present = x(run, width, now), launched = run.about.launch_end ?? Infinity,
     // The boots of the launch are no failure, and must not decide the scale.
     most = nice(columns.reduce((sum, row) => row && row[0] >= launched ? Math.max(sum, stopped(row)) : sum, Math.max(4, ceiling))),
     y = (/** @type {number} */ n) => bottom - n / most * (bottom - top);
-  c.font = `11px ${look.font}`;
+  c.font = `11px ${palette.font}`;
   c.textBaseline = "middle";
   c.lineWidth = 1;
   for (const n of bottom - top > 40 ? [0, most / 2, most] : bottom - top > 11 ? [0, most] : [0]) {
-    c.strokeStyle = look.rule;
+    c.strokeStyle = palette.rule;
     c.beginPath();
     c.moveTo(LEFT, Math.round(y(n)) + .5);
     c.lineTo(width - RIGHT + 4, Math.round(y(n)) + .5);
     c.stroke();
     c.textAlign = "left";
-    c.fillStyle = look.faint;
+    c.fillStyle = palette.faint;
     c.fillText(n ? number(n) : "0 VMs", width - RIGHT + 10, y(n));
   }
   for (let at = 0; at < columns.length; at++) {
@@ -76,7 +76,7 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
     if (!row) continue;
     let base = bottom;
     c.globalAlpha = at > present || row[0] < launched ? .3 : 1;
-    for (const [state, colour] of /** @type {const} */ ([[ABANDONED, look.lost], [BOOTS, look.boots], [WAITS, look.waits], [LOST, look.lost], [FROZEN, look.lost]])) {
+    for (const [state, colour] of /** @type {const} */ ([[ABANDONED, palette.lost], [BOOTS, palette.boots], [WAITS, palette.waits], [LOST, palette.lost], [FROZEN, palette.lost]])) {
       const part = Math.min(base - top, row[state + 1] / most * (bottom - top));
       c.fillStyle = colour;
       if (part && (state !== ABANDONED || at % 3)) c.fillRect(at, base - part, 1, part);
@@ -84,13 +84,13 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
     }
   }
   c.globalAlpha = 1;
-  drawGaps(c, look, run, width, top, bottom);
+  drawGaps(c, palette, run, width, top, bottom);
   const marked = new Set(); // many events at one place are one mark
   for (const [time, level] of news(run)) {
     const at = x(run, width, time), size = level === "info" ? 2.2 : 4, place = `${level} ${at / 3 | 0}`;
     if (marked.has(place)) continue;
     marked.add(place);
-    c.fillStyle = level === "error" ? look.lost : level === "warn" ? look.waits : look.faint;
+    c.fillStyle = level === "error" ? palette.lost : level === "warn" ? palette.waits : palette.faint;
     c.globalAlpha = time <= now ? 1 : .4;
     c.beginPath();
     level === "error" ? c.rect(at - 3.5, 8.5, 7, 7) : c.arc(at, 12, size, 0, 7);
@@ -99,14 +99,14 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
   c.globalAlpha = 1;
   if (title && height > 70) {
     c.textAlign = "left";
-    c.fillStyle = look.ink;
-    c.font = `600 12px ${look.font}`;
+    c.fillStyle = palette.ink;
+    c.font = `600 12px ${palette.font}`;
     c.fillText(title, LEFT + 2, top + 9);
   }
-  if (height > 45) drawAxis(c, look, run, width, height);
-  if (branched != null) drawBranch(c, look, x(run, width, branched), bottom);
+  if (height > 45) drawAxis(c, palette, run, width, height);
+  if (branched != null) drawBranch(c, palette, x(run, width, branched), bottom);
   const at = Math.round(x(run, width, now)) + .5;
-  c.strokeStyle = c.fillStyle = look.ink;
+  c.strokeStyle = c.fillStyle = palette.ink;
   c.lineWidth = 1.5;
   c.beginPath();
   c.moveTo(at, 6);
@@ -120,21 +120,21 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
 /**
  * A lane for each service, those first that lose most; the last lane has all others. Names are beside the lanes, where
  * they cover no bar. Returns the height of all.
- * @param {CanvasRenderingContext2D} c @param {Look} look @param {Run} run
+ * @param {CanvasRenderingContext2D} c @param {Palette} palette @param {Run} run
  * @param {number} width @param {number} top @param {number} room lanes that fit @param {number} now
  */
-function drawServices(c, look, run, width, top, room, now) {
+function drawServices(c, palette, run, width, top, room, now) {
   const down = downtimes(run), rows = serviceRows(run), totals = totalsOf(run), names = [...rows.keys()];
   const all = names.map((name) => ({ name, own: down.get(name) ?? [], lost: totals(name, run.last).lost })).sort((a, b) => b.lost - a.lost),
     lanes = Math.max(0, Math.min(room, all.length)), end = width - RIGHT;
-  c.font = `11px ${look.font}`;
+  c.font = `11px ${palette.font}`;
   c.textBaseline = "middle";
   c.textAlign = "left";
   for (let lane = 0; lane < lanes; lane++) {
     const ours = lane === lanes - 1 ? all.slice(lane) : [all[lane]], [{ name }] = ours, y = top + lane * LANE, total = totals(name, now), lost = total.lost + total.unmeasured;
-    c.fillStyle = look.raised;
+    c.fillStyle = palette.raised;
     c.fillRect(LEFT, y, end - LEFT, LANE - 1);
-    c.fillStyle = look.quiet;
+    c.fillStyle = palette.quiet;
     c.globalAlpha = .3;
     for (const { began, ended, state, launching } of ours.flatMap((each) => rows.get(each.name) ?? [])) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
@@ -143,21 +143,21 @@ function drawServices(c, look, run, width, top, room, now) {
     for (const { began, ended, share } of ours.flatMap((each) => each.own)) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
       if (from > end) continue;
-      c.fillStyle = share ? look.waits : look.lost;
+      c.fillStyle = share ? palette.waits : palette.lost;
       c.globalAlpha = began > now ? .3 : 1;
       c.fillRect(from, y + 2, Math.max(2, to - from), LANE - 5);
     }
     c.globalAlpha = 1;
     const label = ours.length > 1 ? (lane ? "any other" : "any service") : short(name, 13);
-    write(c, label, end + 10, y + LANE / 2 - 1, lost ? look.ink : look.quiet, `11px ${look.font}`, "left", RIGHT - 10);
+    write(c, label, end + 10, y + LANE / 2 - 1, lost ? palette.ink : palette.quiet, `11px ${palette.font}`, "left", RIGHT - 10);
   }
   return lanes * LANE;
 }
 
-/** @param {CanvasRenderingContext2D} c @param {Look} look @param {number} at @param {number} bottom */
-function drawBranch(c, look, at, bottom) {
+/** @param {CanvasRenderingContext2D} c @param {Palette} palette @param {number} at @param {number} bottom */
+function drawBranch(c, palette, at, bottom) {
   c.save();
-  c.strokeStyle = c.fillStyle = look.accent;
+  c.strokeStyle = c.fillStyle = palette.accent;
   c.setLineDash([4, 3]);
   c.beginPath();
   c.moveTo(at, 0);
@@ -171,13 +171,13 @@ function drawBranch(c, look, at, bottom) {
 /**
  * Seconds of which nothing is known, since the VRM did not answer.
  * @param {CanvasRenderingContext2D} c
- * @param {Look} look
+ * @param {Palette} palette
  * @param {Run} run
  * @param {number} width
  * @param {number} top
  * @param {number} bottom
  */
-function drawGaps(c, look, run, width, top, bottom) {
+function drawGaps(c, palette, run, width, top, bottom) {
   const { counts } = run;
   /** @type {[from: number, to: number][]} */
   const gaps = [];
@@ -193,7 +193,7 @@ function drawGaps(c, look, run, width, top, bottom) {
   c.beginPath();
   for (const [start, end] of gaps) c.rect(x(run, width, start), top, x(run, width, end) - x(run, width, start), bottom - top);
   c.clip();
-  c.strokeStyle = look.faint;
+  c.strokeStyle = palette.faint;
   c.lineWidth = 1;
   c.beginPath();
   for (let at = from - 100; at < to; at += 6) {
@@ -204,12 +204,12 @@ function drawGaps(c, look, run, width, top, bottom) {
   c.restore();
 }
 
-/** @param {CanvasRenderingContext2D} c @param {Look} look @param {Run} run @param {number} width @param {number} height */
-function drawAxis(c, look, run, width, height) {
+/** @param {CanvasRenderingContext2D} c @param {Palette} palette @param {Run} run @param {number} width @param {number} height */
+function drawAxis(c, palette, run, width, height) {
   const { first, last } = run, { starts = null } = run.about;
   const { step, label } = labelsOf(first, last, width, starts);
-  c.font = `11px ${look.font}`;
-  c.fillStyle = look.faint;
+  c.font = `11px ${palette.font}`;
+  c.fillStyle = palette.faint;
   c.textAlign = "center";
   for (let t = Math.ceil(first / step) * step; t <= last; t += step) {
     const at = x(run, width, t);

@@ -7,7 +7,7 @@
  * @typedef {{ id: string, title: string, value: (row: number) => string | number | undefined, cell?: (row: number) => Child,
  *   right?: boolean, minor?: boolean }} Column
  *
- * `text` is what the filter looks at, and `usual` the order at first, such as `name`, or `-time` for the largest first.
+ * `text` is what the filter searches, and `usual` the order at first, such as `name`, or `-time` for the largest first.
  * @typedef {{ what: string, rows: number[], columns: Column[], usual: string, text: (row: number) => string,
  *   choose: (row: number) => void, chosen?: (row: number) => boolean }} List
  */

@@ -1,9 +1,9 @@
 /**
  * VMs that are on no host, in a line below the racks: for each state their number, and a sign for each of them.
- * @import { Look } from "./canvas.js"
+ * @import { Palette } from "./canvas.js"
  * @import { Frame, Run } from "./run.js"
  */
-import { box, LOOK_COLOURS, write } from "./canvas.js";
+import { box, STATE_COLOURS, write } from "./canvas.js";
 import { plural } from "./format.js";
 import { columnsOf } from "./names.js";
 import { ABANDONED, ELSEWHERE, GONE, HIBERNATED, OFF, WAITS } from "./run.js";
@@ -30,9 +30,9 @@ export function withoutHost({ vmHost, vmState }, hosts) {
     ({ state, vms, text: `${plural(vms.length, "VM")} ${WORDS[state][Number(vms.length > 1)]}` }));
 }
 
-/** @param {CanvasRenderingContext2D} c @param {Look} look @param {Run} run @param {Frame} frame @param {number} width @param {number} y */
-export function drawTray(c, look, { about }, frame, width, y) {
-  const groups = withoutHost(frame, about.hosts.length), font = `12px ${look.font}`;
+/** @param {CanvasRenderingContext2D} c @param {Palette} palette @param {Run} run @param {Frame} frame @param {number} width @param {number} y */
+export function drawTray(c, palette, { about }, frame, width, y) {
+  const groups = withoutHost(frame, about.hosts.length), font = `12px ${palette.font}`;
   const haveNames = groups.reduce((sum, { vms }) => sum + vms.length, 0) <= NAMED;
   c.font = font;
   // All numbers are written, and the signs share the rest of the line.
@@ -40,16 +40,16 @@ export function drawTray(c, look, { about }, frame, width, y) {
   const signsWidth = wordsWidths.reduce((rest, words) => rest - words - BETWEEN, width - MARGIN) / groups.length;
   let x = MARGIN;
   groups.forEach(({ state, vms, text }, group) => {
-    write(c, text, x, y, look.quiet, font);
+    write(c, text, x, y, palette.quiet, font);
     x += wordsWidths[group];
-    const end = x + signsWidth, colour = look[LOOK_COLOURS[state]];
+    const end = x + signsWidth, colour = palette[STATE_COLOURS[state]];
     for (const vm of vms) {
       const name = haveNames ? about.vms[vm] : "", w = name ? Math.min(110, 20 + columnsOf(name) * 6.4) : SIGN;
       if (x + w > end) break;
       c.lineWidth = 1;
       if (name) {
-        box(c, x + .5, y - 9.5, w, 19, 4, look.card, colour);
-        write(c, name, x + 7, y, look.ink, `11px ${look.font}`, "left", w - 12);
+        box(c, x + .5, y - 9.5, w, 19, 4, palette.card, colour);
+        write(c, name, x + 7, y, palette.ink, `11px ${palette.font}`, "left", w - 12);
       } else box(c, x, y - SIGN / 2, SIGN, SIGN, 2, colour);
       x += w + (name ? 6 : 3);
     }

@@ -1,4 +1,4 @@
-"""Looks of hosts and VMs tell failures from what somebody wanted."""
+"""Display states of hosts and VMs tell failures from what somebody wanted."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def test_hosts_that_somebody_took_out_of_use_have_looks_of_their_own() -> None:
     frame, _ = FrameSampler(HOSTS, interval_s=1.0).take(
         states(standby_host=[2], storage_less_host=[0])
     )
-    assert frame.host_look.tolist() == [
+    assert frame.host_state.tolist() == [
         HostDisplayState.STORAGE_LESS,
         HostDisplayState.MAINTENANCE,
         HostDisplayState.STANDBY,
@@ -56,7 +56,7 @@ def test_hosts_that_somebody_took_out_of_use_have_looks_of_their_own() -> None:
 
 def test_a_host_that_lacks_the_quorum_shows_that_cause() -> None:
     frame, _ = FrameSampler(HOSTS, interval_s=1.0).take(states(no_quorum_host=[3]))
-    assert frame.host_look[3] == HostDisplayState.NO_QUORUM
+    assert frame.host_state[3] == HostDisplayState.NO_QUORUM
 
 
 def test_vms_that_somebody_stopped_are_no_failures() -> None:
@@ -74,7 +74,7 @@ def test_vms_that_somebody_stopped_are_no_failures() -> None:
     )
     frame, renamed = FrameSampler(HOSTS, interval_s=1.0).take(answer)
     assert renamed == list(range(8))
-    assert frame.vm_look.tolist() == [
+    assert frame.vm_state.tolist() == [
         VmDisplayState.RUNS,
         VmDisplayState.PROTECTED,
         VmDisplayState.OFF,
@@ -90,8 +90,8 @@ def test_a_vrm_that_started_again_changes_no_look() -> None:
     sampler = FrameSampler(HOSTS, interval_s=1.0)
     sampler.take(states((pb.VM_STATE_STOPPED, -1), abandoned_vm=[0]))
     later, _ = sampler.take(states((pb.VM_STATE_STOPPED, -1)))
-    assert later.vm_look.tolist() == [VmDisplayState.ABANDONED]
+    assert later.vm_state.tolist() == [VmDisplayState.ABANDONED]
     started, _ = sampler.take(states((pb.VM_STATE_RUNNING, 0)))
-    assert started.vm_look.tolist() == [VmDisplayState.RUNS]
+    assert started.vm_state.tolist() == [VmDisplayState.RUNS]
     stopped, _ = sampler.take(states((pb.VM_STATE_STOPPED, -1)))
-    assert stopped.vm_look.tolist() == [VmDisplayState.OFF]
+    assert stopped.vm_state.tolist() == [VmDisplayState.OFF]

@@ -28,7 +28,7 @@ class Calm:
     async def look(self, now_s: float) -> StateSample:
         hosts = Frame.empty(2)
         vms = np.array([0, 1, 1], np.uint16), np.full(3, VmDisplayState.RUNS, np.uint8)
-        seen = Frame(now_s, hosts.host_look, hosts.host_load, *vms, *np.zeros((2, 3), np.uint8))
+        seen = Frame(now_s, hosts.host_state, hosts.host_load, *vms, *np.zeros((2, 3), np.uint8))
         return StateSample(seen, Patch())
 
 

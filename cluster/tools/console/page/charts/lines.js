@@ -12,7 +12,7 @@ const LEFT = 4, RIGHT = 72, TOP = 8, BELOW = 20;
 
 /** @param {HTMLCanvasElement} canvas @param {Lines} lines */
 export function drawLines(canvas, { courses, ticks, marks = [], names = [], pens, time, from, to, starts }) {
-  const { c, width, height } = prepare(canvas), look = colours(), bottom = height - BELOW,
+  const { c, width, height } = prepare(canvas), palette = colours(), bottom = height - BELOW,
     most = Math.max(...ticks.map((tick) => tick.value), ...courses.map((course) => course.reduce((high, [, value]) => Math.max(high, value), 0))) || 1;
   const x = (/** @type {number} */ t) => LEFT + (t - from) / Math.max(1, to - from) * (width - LEFT - RIGHT),
     y = (/** @type {number} */ value) => bottom - value / most * (bottom - TOP);
@@ -21,16 +21,16 @@ export function drawLines(canvas, { courses, ticks, marks = [], names = [], pens
     points.forEach(([at, high], i) => (i ? c.lineTo(at, high) : c.moveTo(at, high)));
     c.stroke();
   };
-  c.font = `11px ${look.font}`;
+  c.font = `11px ${palette.font}`;
   c.textBaseline = "middle";
   c.textAlign = "left";
   c.lineWidth = 1;
   for (const { value, text, limit } of ticks) {
-    c.strokeStyle = limit ? look.lost : look.rule;
+    c.strokeStyle = limit ? palette.lost : palette.rule;
     c.globalAlpha = limit ? .55 : 1;
     stroke([[LEFT, Math.round(y(value)) + .5], [width - RIGHT + 4, Math.round(y(value)) + .5]]);
     c.globalAlpha = 1;
-    c.fillStyle = look.faint;
+    c.fillStyle = palette.faint;
     c.fillText(text, width - RIGHT + 10, y(value));
   }
   for (const future of [true, false]) {
@@ -42,19 +42,19 @@ export function drawLines(canvas, { courses, ticks, marks = [], names = [], pens
     c.lineWidth = courses.length === 1 || pens ? 2 : 1.3;
     courses.forEach((course, i) => {
       const pen = pens?.[i];
-      c.strokeStyle = pen ? look.lines[pen.colour] : look.accent;
+      c.strokeStyle = pen ? palette.lines[pen.colour] : palette.accent;
       c.setLineDash(pen?.dashed ? [6, 4] : []);
       c.globalAlpha = pen?.faded ? .15 : future ? .25 : courses.length > 12 && !pen ? .6 : .9;
       stroke(course.map(([at, value]) => [x(at), y(value)]));
     });
     c.restore();
   }
-  c.strokeStyle = look.quiet;
+  c.strokeStyle = palette.quiet;
   c.setLineDash([3, 4]);
   for (const at of marks) if (at >= from && at <= to) stroke([[x(at), TOP], [x(at), bottom]]);
   c.setLineDash([]);
-  drawTimes(c, { from, to, x, y: height - 8, starts, colour: look.faint, font: look.font });
-  drawNow(c, x(time), 4, bottom, look.ink);
+  drawTimes(c, { from, to, x, y: height - 8, starts, colour: palette.faint, font: palette.font });
+  drawNow(c, x(time), 4, bottom, palette.ink);
   /** @type {{ high: number, names: string[] }[]} */
   const labels = [];
   names.forEach((name, i) => {
@@ -64,6 +64,6 @@ export function drawLines(canvas, { courses, ticks, marks = [], names = [], pens
   });
   const beside = x(time) < width - RIGHT - 160;
   c.textAlign = beside ? "left" : "right";
-  c.fillStyle = look.ink;
+  c.fillStyle = palette.ink;
   for (const label of labels) c.fillText(label.names.join(", "), x(time) + (beside ? 7 : -7), Math.max(TOP + 8, label.high - 8));
 }

@@ -21,7 +21,7 @@ export const lineAt = (y, moves, height) => Math.floor(y / Math.min(ROW, (height
  * @param {number | null} starts
  */
 export function drawMoves(canvas, moves, chosen, time, starts) {
-  const { c, width, height } = prepare(canvas), look = colours(), row = Math.min(ROW, (height - BELOW) / moves.length);
+  const { c, width, height } = prepare(canvas), palette = colours(), row = Math.min(ROW, (height - BELOW) / moves.length);
   let from = Infinity, to = -Infinity;
   for (const move of moves) {
     from = Math.min(from, move.queued);
@@ -48,12 +48,12 @@ export function drawMoves(canvas, moves, chosen, time, starts) {
     moves.forEach((move, i) => {
       const began = move.started ?? move.ended ?? time, end = move.started == null ? began : endOf(move),
         failed = move.ended != null && move.outcome !== "moved";
-      if (began > move.queued + .2) bar(i, move.queued, began, look.waits, true);
-      if (move.started != null) bar(i, began, end, move === chosen ? look.ink : look.accent, false);
-      if (failed) bar(i, (move.ended ?? 0) - (to - from) * .008, (move.ended ?? 0) + (to - from) * .004, look.lost, false);
+      if (began > move.queued + .2) bar(i, move.queued, began, palette.waits, true);
+      if (move.started != null) bar(i, began, end, move === chosen ? palette.ink : palette.accent, false);
+      if (failed) bar(i, (move.ended ?? 0) - (to - from) * .008, (move.ended ?? 0) + (to - from) * .004, palette.lost, false);
     });
     c.restore();
   }
-  drawTimes(c, { from, to, x, y: height - 8, starts, colour: look.faint, font: look.font });
-  if (time <= to) drawNow(c, x(time), 0, height - BELOW + 2, look.ink);
+  drawTimes(c, { from, to, x, y: height - 8, starts, colour: palette.faint, font: palette.font });
+  if (time <= to) drawNow(c, x(time), 0, height - BELOW + 2, palette.ink);
 }

@@ -18,21 +18,21 @@ import { VmProgram } from "./programs.js";
 
 const SHOWN = 8;
 
-/** @param {number} look */
-const works = (look) => look === RUNS || look === PROTECTED || look === MOVES || look === UNREACHABLE;
+/** @param {number} displayState */
+const works = (displayState) => displayState === RUNS || displayState === PROTECTED || displayState === MOVES || displayState === UNREACHABLE;
 
 /** @param {Page} page */
 export function Host(page) {
   const { run, frame, host, state, go } = page, { about } = run, { start, rows } = byHost(frame, about.hosts.length), name = about.hosts[host],
-    look = frame.hostState[host], where = [about.racks[about.rack[host]] && `rack ${about.racks[about.rack[host]]}`, about.clusters?.length > 1 && about.cluster[host]];
+    displayState = frame.hostState[host], where = [about.racks[about.rack[host]] && `rack ${about.racks[about.rack[host]]}`, about.clusters?.length > 1 && about.cluster[host]];
   const vms = [...rows.slice(start[host], start[host + 1])].sort((a, b) =>
     Number(frame.vmState[a] === RUNS) - Number(frame.vmState[b] === RUNS) || frame.vmLoad[b] - frame.vmLoad[a]);
   const shown = state.vms === name ? vms : vms.slice(0, SHOWN);
   return h("section", { key: "host", paint: !state.vm && reveal(name) },
-    h("h2", name, h("small", [...where, plural(vms.length, "VM"), look !== 0 && HOST_STATES[look],
+    h("h2", name, h("small", [...where, plural(vms.length, "VM"), displayState !== 0 && HOST_STATES[displayState],
       outOfSync(run, page.time).includes(name) && "out of sync",
-      look !== NO_QUORUM && alarmed(page.run, "host.no-quorum", page.time).includes(name) && "no quorum",
-      alarmed(page.run, "host.watchdog-reset", page.time).includes(name) && "reset by its watchdog", reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
+      displayState !== NO_QUORUM && alarmed(page.run, "host.no-quorum", page.time).includes(name) && "no quorum",
+      alarmed(page.run, "host.watchdog-reset", page.time).includes(name) && "reset by its watchdog", reports(displayState) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
     HostActions(page, name),
     HostDetails(page, host, hostFtFacts(page, name)),
@@ -51,9 +51,9 @@ export function Vm(page) {
   const { run, frame, time, state } = page, row = rowOf(page, state.vm ?? "");
   if (row < 0) return null;
   const account = downAt(run, time).flat().find(({ kind, name }) => kind === "vm" && name === state.vm);
-  const look = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
+  const displayState = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
   return h("section", { key: "vm", paint: reveal(state.vm ?? "") },
-    h("h2", state.vm, h("small", [host ? `on ${host}` : look !== OFF && "not on a host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "running, but "}unreachable` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
+    h("h2", state.vm, h("small", [host ? `on ${host}` : displayState !== OFF && "not on a host", displayState === undefined ? "not created yet" : displayState === UNREACHABLE ? `${frame.gap ? "" : "running, but "}unreachable` : STATES[displayState], works(displayState) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
     account && h("div.account", RecoveryEstimate(account, time)),
     VmActions(page, state.vm ?? ""),

@@ -66,7 +66,7 @@ function Health(page, last, alone) {
 
 /** What somebody switched off or stopped, which is no trouble. @param {Page} page */
 function Rest({ run, frame: { count, hostState } }) {
-  const hosts = (/** @type {number} */ look) => hostState.reduce((n, each) => n + Number(each === look), 0);
+  const hosts = (/** @type {number} */ displayState) => hostState.reduce((n, each) => n + Number(each === displayState), 0);
   const rows = /** @type {[string, string, number][]} */ ([["stopped", "Stopped VMs", count[OFF]], ["paused", "Paused VMs", count[PAUSED]], ["hibernated", "Hibernated VMs", count[HIBERNATED]],
     ["site", `VMs at ${run.about.other_site || "the other site"}`, count[ELSEWHERE]], ["", "Hosts in maintenance", hosts(MAINTENANCE)], ["", "Hosts on standby", hosts(STANDBY)]]).filter(([, , n]) => n);
   return rows.length > 0 && h("div.rows.phases", rows.map(([sign, name, n]) => [sign ? h("i.sign", { class: sign }) : h("i"), h("span", name), h("b", number(n)), h("em")]));

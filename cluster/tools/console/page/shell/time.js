@@ -24,8 +24,8 @@ export function Time({ run, other, frame, time, state, go }, playback) {
     else if (!event.buttons) return;
     playback.seek(timeAt(run, strip, event.offsetX));
   };
-  /** @param {number} look */
-  const sign = (look) => h("span", h("i.sign", { class: STATE_SIGNS[look] }), STATES[look]);
+  /** @param {number} displayState */
+  const sign = (displayState) => h("span", h("i.sign", { class: STATE_SIGNS[displayState] }), STATES[displayState]);
   const map = state.view === "map" || (state.view === "runs" && other != null), runs = playback.runs, now = clock(time, run.about.starts);
   /** @type {[Run, { title?: string, ceiling?: number, branched?: number }][]} */
   const [above, below] = other && state.view === "runs" ? strips(run, other) : [[run, {}]];
@@ -46,7 +46,7 @@ export function Time({ run, other, frame, time, state, go }, playback) {
       state.at != null
         && h("button.button", { onclick: () => playback.stop(null) }, run.live ? "Now" : "End"),
       h("div.key", map ? h("span", h("i.ramp"), "VM load") : "VMs not running:",
-        [...STATES.keys()].filter((look) => (map ? look > 0 && look !== GONE && (look <= MOVES || (look === UNREACHABLE ? frame.unreachable : frame.count[look])) : OUT.includes(look))).map(sign),
+        [...STATES.keys()].filter((displayState) => (map ? displayState > 0 && displayState !== GONE && (displayState <= MOVES || (displayState === UNREACHABLE ? frame.unreachable : frame.count[displayState])) : OUT.includes(displayState))).map(sign),
         map && pairsAt(run, time).some(({ standby }) => standby) && h("span", h("i.sign.standby"), "FT standby"))),
     h("div.strip",
       h("canvas", { role: "slider", tabindex: 0, "aria-label": "Time", "aria-valuemin": Math.floor(run.first),

@@ -37,9 +37,9 @@ const isUnknown = ({ run, frame, time }) => frame.gap && !healthAt(run, time).lo
 
 /** @param {Page} page */
 function Hosts(page) {
-  const all = [...page.frame.hostState].filter((look) => look !== ABSENT), troubled = all.filter((look) => isDown(look) || look === STORAGE_LESS);
+  const all = [...page.frame.hostState].filter((displayState) => displayState !== ABSENT), troubled = all.filter((displayState) => isDown(displayState) || displayState === STORAGE_LESS);
   if (isUnknown(page)) return Figure("Hosts", null, all.length);
-  const resting = all.filter((look) => !isInUse(look) && !isDown(look)).length;
+  const resting = all.filter((displayState) => !isInUse(displayState) && !isDown(displayState)).length;
   return Figure("Hosts", all.filter(isInUse).length, all.length, troubled.length > 0 && `${number(troubled.length)} ${troubleOf(troubled)}`,
     resting ? `${number(resting)} not in use` : "");
 }

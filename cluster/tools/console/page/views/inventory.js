@@ -22,7 +22,7 @@ const figures = (id, title, value, write, minor = false) => ({ id, title, value,
 /** @param {Page} page @returns {List} */
 function vms({ run, frame, time, state, go }) {
   const { about } = run, rows = [], spec = (/** @type {number} */ row) => vmSpec(run, about.vms[row], time),
-    host = (/** @type {number} */ row) => about.hosts[frame.vmHost[row]] ?? "", look = (/** @type {number} */ row) => STATES[frame.vmState[row]];
+    host = (/** @type {number} */ row) => about.hosts[frame.vmHost[row]] ?? "", stateName = (/** @type {number} */ row) => STATES[frame.vmState[row]];
   for (let row = 0; row < frame.vmState.length; row++) if (frame.vmState[row] !== GONE) rows.push(row);
   const ha = (/** @type {number} */ row) => {
     const found = spec(row);
@@ -43,7 +43,7 @@ function vms({ run, frame, time, state, go }) {
   return { what: "VM", rows, usual: "name",
     columns: [
       { id: "name", title: "Name", value: (row) => about.vms[row] },
-      { id: "state", title: "State", value: look, cell: (row) => [h("i.sign", { class: STATE_SIGNS[frame.vmState[row]] }), look(row)] },
+      { id: "state", title: "State", value: stateName, cell: (row) => [h("i.sign", { class: STATE_SIGNS[frame.vmState[row]] }), stateName(row)] },
       { id: "host", title: "Host", value: host },
       ...(about.vm_specs ? placed : []),
       figures("cpu", "CPU", (row) => frame.vmLoad[row] / 255, percent),
@@ -51,7 +51,7 @@ function vms({ run, frame, time, state, go }) {
     ],
     text: (row) => {
       const found = spec(row);
-      return `${about.vms[row]} ${look(row)} ${host(row)} ${found ? `${found.id} ${found.cluster} ${ha(row)} ${found.cards}` : ""}`;
+      return `${about.vms[row]} ${stateName(row)} ${host(row)} ${found ? `${found.id} ${found.cluster} ${ha(row)} ${found.cards}` : ""}`;
     },
     chosen: (row) => about.vms[row] === state.vm,
     choose: (row) => go(about.vms[row] === state.vm ? { vm: null, host: null } : { vm: about.vms[row], host: host(row) || null }) };
@@ -60,7 +60,7 @@ function vms({ run, frame, time, state, go }) {
 /** @param {Page} page @returns {List} */
 function hosts({ run, frame, time, state, go }) {
   const { about } = run, { start } = byHost(frame, about.hosts.length), spec = (/** @type {number} */ row) => hostSpec(run, about.hosts[row]),
-    look = (/** @type {number} */ row) => HOST_STATES[frame.hostState[row]], rack = (/** @type {number} */ row) => about.racks[about.rack[row]];
+    stateName = (/** @type {number} */ row) => HOST_STATES[frame.hostState[row]], rack = (/** @type {number} */ row) => about.racks[about.rack[row]];
   const used = (/** @type {number} */ row) => {
     const found = memoryUsed(run, about.hosts[row], time), usable = spec(row)?.usable;
     return found !== undefined && usable && reports(frame.hostState[row]) ? found / usable : undefined;
@@ -71,7 +71,7 @@ function hosts({ run, frame, time, state, go }) {
   return { what: "host", rows: [...about.hosts.keys()].filter((row) => frame.hostState[row] !== ABSENT), usual: "name",
     columns: [
       { id: "name", title: "Name", value: (row) => about.hosts[row] },
-      { id: "state", title: "State", value: look, cell: (row) => h("span", { class: isDown(frame.hostState[row]) && "bad" }, look(row)) },
+      { id: "state", title: "State", value: stateName, cell: (row) => h("span", { class: isDown(frame.hostState[row]) && "bad" }, stateName(row)) },
       { id: "cluster", title: "Cluster", minor: true, value: (row) => about.cluster?.[row] },
       ...(about.ha_off ? [{ id: "ha", title: "HA", minor: true, value: ha }] : []),
       { id: "rack", title: "Rack", minor: true, value: rack },
@@ -79,7 +79,7 @@ function hosts({ run, frame, time, state, go }) {
       figures("cpu", "CPU", (row) => (reports(frame.hostState[row]) ? frame.hostLoad[row] / 255 : undefined), percent),
       ...(about.host_specs ? configured : []),
     ],
-    text: (row) => `${about.hosts[row]} ${look(row)} ${about.cluster?.[row] ?? ""} ${rack(row)} ${spec(row)?.address ?? ""}`,
+    text: (row) => `${about.hosts[row]} ${stateName(row)} ${about.cluster?.[row] ?? ""} ${rack(row)} ${spec(row)?.address ?? ""}`,
     chosen: (row) => about.hosts[row] === state.host,
     choose: (row) => go({ host: about.hosts[row] === state.host ? null : about.hosts[row], vm: null }) };
 }
