@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from cluster.programs.server import Request
     from cluster.programs.supervisor import Supervisor
 
-#: Time between two looks at the parent, whose forked children may keep the input open.
+#: Time between two checks of the parent, whose forked children may keep the input open.
 _PARENT_S = 0.25
 _END_S = 5.0
 

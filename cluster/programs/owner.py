@@ -45,7 +45,7 @@ class Owner:
 
     async def settle(self, request: Request) -> None:
         """Return once packets, processes and disks follow the faults from before ``since_s``."""
-        for _ in range(2):  # for facts that hosts have sent, and for a look at their processes
+        for _ in range(2):  # for facts that hosts have sent, and for a check of their processes
             await asyncio.sleep(WATCH_S)
         while self._faults_sent_s < request.arguments["since_s"]:  # noqa: ASYNC110 - soon true
             await asyncio.sleep(WATCH_S)

@@ -21,7 +21,7 @@ KEPT_ATTEMPTS = 100_000
 #: Time after the first start of a program at which probes begin, even if some are not ready.
 BEGIN_WITHIN_S = 60.0
 
-_LOOK_S = 0.05
+_POLL_S = 0.05
 
 
 class Probes:
@@ -72,7 +72,7 @@ class Probes:
         lasting = {vm.spec.name for vm in supervisor.datacenter.vms if vm.lasting}
         guests = [guest for guest in supervisor.guests.values() if guest.name in lasting]
         while guests and not any(guest.program.starts for guest in guests):  # noqa: ASYNC110
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_S)
         with suppress(TimeoutError):
             async with asyncio.timeout(BEGIN_WITHIN_S):
                 for guest in guests:

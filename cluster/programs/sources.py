@@ -15,7 +15,7 @@ from cluster.programs.supervisor import Supervisor
 from cluster.runtime.hooks import Event
 from fusion.programs.facts import GuestFact, GuestState
 
-#: Time between two looks at the process of a host. Nothing announces that it was stopped.
+#: Time between two checks of the process of a host. Nothing announces that it was stopped.
 WATCH_S = 0.005
 
 #: A pause may be too short by this much.
@@ -117,19 +117,19 @@ class Sources:
                 self._supervisor.note_delay(guest, due_wall_s)
 
     async def _watch(self) -> None:
-        """Look at the processes that have guests with programs."""
+        """Check the processes that have guests with programs."""
         guests = self._supervisor.guests.values()
         while True:
-            looked_s = time.monotonic()
+            checked_s = time.monotonic()
             await asyncio.sleep(WATCH_S)
             for source in self._watched.keys() & {guest.facts.source for guest in guests}:
                 watched = self._watched[source]
                 state = _state_of(watched.pid)
                 if state in "ZX":  # its socket closes only after its memory is freed
                     self._lose(source)
-                elif state in "Tt":  # at each look: a fact may have been under way
+                elif state in "Tt":  # at each poll: a fact may have been under way
                     self._take(source, {"hangs": True}, watched.feed)
-                    self._follow_facts(looked_s)
+                    self._follow_facts(checked_s)
                 elif watched.is_stopped:  # its leases may have ended, so its last facts are void
                     watched.feed.send(ToHost(repeat=True))
                 watched.is_stopped = state in "Tt"

@@ -37,7 +37,7 @@ def call_at_end_of_input(callback: Callable[[], object]) -> None:
     """Call ``callback`` in a thread once standard input has ended, as a pipe does with the parent.
 
     The rest of this process and its children get an empty input. On Windows they would hang at
-    their first look at a pipe from which a thread is reading.
+    their first access to a pipe from which a thread is reading.
     """
     lifeline = os.dup(_INPUT)
     nothing = os.open(os.devnull, os.O_RDONLY)

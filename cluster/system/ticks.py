@@ -16,8 +16,8 @@ from contextlib import contextmanager
 
 from cluster.system import clocks
 
-#: Wall time between two looks at the processor time on Windows.
-_LOOK_S = 0.05
+#: Wall time between two checks of the processor time on Windows.
+_POLL_S = 0.05
 
 
 @contextmanager
@@ -56,7 +56,7 @@ if sys.platform == "win32":
 
         def _watch(self) -> None:
             while True:
-                clocks.sleep(_LOOK_S)
+                clocks.sleep(_POLL_S)
                 used_s = os.times().user
                 if used_s >= self._due_s:
                     self._due_s += self._interval_s

@@ -55,7 +55,7 @@ class MemoryUse(NamedTuple):
 
 
 class OvercommitChange(IntEnum):
-    """Change of the VMs on overcommitted hosts, since the last look at them."""
+    """Change of the VMs on overcommitted hosts, since the last check of them."""
 
     NONE = 0
     GUESTS = 1  # VMs have left, or boot

@@ -12,7 +12,7 @@ from fusion.fleet.view import HOLDS
 
 
 class Turnover(NamedTuple):
-    """Changes of VMs since the last look at them ``[N]``."""
+    """Changes of VMs since the last check of them ``[N]``."""
 
     former: Ints  # place of each at that time; any place for new ones
     new: Bools  # it has arrived, or boots

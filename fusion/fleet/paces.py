@@ -51,8 +51,8 @@ class FleetPaces:
             [host.core_mhz * thread_speed(host.threads_per_core) for host in hosts]
         )
         self._any = any(schedulers) or domains.processors.slows_guests
-        self._used_mhz: Floats | None = None  # at the last look, a new array after each change
-        self._changes = -1  # of processors, at the last look
+        self._used_mhz: Floats | None = None  # at the last check, a new array after each change
+        self._changes = -1  # of processors, at the last check
         self._paces: GuestPaces | None = None
 
     def __bool__(self) -> bool:

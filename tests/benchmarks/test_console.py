@@ -60,7 +60,7 @@ async def _follow(address: str, pages: int) -> tuple[float, float]:
         picture = LiveState(
             {"hosts": [host.name for host in hosts]}, Recorder(channel, datacenter), lambda: 0.0
         )
-        await picture.look()  # with all names
+        await picture.take_sample()  # with all names
         config = uvicorn.Config(
             build(picture, Access(TOKEN, port)),
             lifespan="off",
@@ -76,7 +76,7 @@ async def _follow(address: str, pages: int) -> tuple[float, float]:
         await _settled(received)
         before, began_s = received.value, time.process_time()
         for _ in range(LOOKS):
-            await picture.look()
+            await picture.take_sample()
             await asyncio.sleep(0)
         while picture.pages.behind:  # noqa: ASYNC110 - pages tell nobody
             await asyncio.sleep(0.01)

@@ -71,7 +71,7 @@ class Feeder:
         """Instant of the last update."""
         return self._sent - 1
 
-    async def look(self, now_s: float) -> StateSample:
+    async def take_sample(self, now_s: float) -> StateSample:
         """Return the next update, as a recorder does."""
         self._sent += 1
         sample = self._sent % SAMPLES
@@ -99,7 +99,7 @@ class Feeder:
                 async with asyncio.timeout(PATIENCE_S):
                     while self.picture.pages.behind > AHEAD:  # noqa: ASYNC110 - pages tell nobody
                         await asyncio.sleep(0.001)
-                await self.picture.look()
+                await self.picture.take_sample()
                 await asyncio.sleep(0)  # pages take what was sent
 
         future = asyncio.run_coroutine_threadsafe(sent(), self.server.loop)

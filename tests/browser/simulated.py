@@ -94,7 +94,7 @@ class LiveDatacenter:
         """Take a picture, and send it to all pages."""
         self._vrm.follow(self.world)
         self._parties.follow(self.world)
-        self.server.run(self.picture.look())
+        self.server.run(self.picture.take_sample())
 
     def fail(
         self,

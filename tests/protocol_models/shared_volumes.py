@@ -178,7 +178,7 @@ class SharedVolumes(Model):
         ),
         "look": Rule(
             "a standby looks who holds the reservation: after a lost answer it may be itself",
-            "cluster/roles/agent/guest_clusters/member.py:Member._look",
+            "cluster/roles/agent/guest_clusters/member.py:Member._poll",
             "guest-boots",
         ),
         "no-gap": Rule(

@@ -20,8 +20,8 @@ from fusion.errors import FusionError
 __all__ = ["AlarmForwarding"]
 
 
-#: Wall time between two looks at the alarms.
-_LOOK_S = 0.2
+#: Wall time between two checks of the alarms.
+_POLL_S = 0.2
 
 
 class AlarmForwarding:
@@ -69,7 +69,7 @@ class AlarmForwarding:
             )
         )
         while not (work.done() or self._closing.is_set() or self._driver.closed):
-            await asyncio.wait([work], timeout=_LOOK_S)
+            await asyncio.wait([work], timeout=_POLL_S)
         delivered = -1
         while not work.done() and delivered < len(self.delivered):
             delivered = len(self.delivered)
@@ -84,7 +84,7 @@ class AlarmForwarding:
                 yield alarm
             if is_last:
                 return
-            await asyncio.sleep(0 if self._closing.is_set() else _LOOK_S)  # noqa: TID251 - wall time
+            await asyncio.sleep(0 if self._closing.is_set() else _POLL_S)  # noqa: TID251 - wall time
             is_last = self._closing.is_set()
             try:
                 question = partial(operations.changed_alarms, after=revision)

@@ -19,8 +19,8 @@ from cluster.api.values import Duration
 __all__ = ["Event", "Events", "Severity"]
 
 
-#: Emulated time between two looks at events that are followed.
-_LOOK_S = 0.25
+#: Emulated time between two checks of events that are followed.
+_POLL_S = 0.25
 
 
 class Severity(StrEnum):
@@ -95,7 +95,7 @@ class Events(Driven):
             if left_s <= 0:
                 return
             seen = events[-1].number if events else seen
-            self._driver.run(min(_LOOK_S, max(until_s - self._driver.now(), 0.0)))
+            self._driver.run(min(_POLL_S, max(until_s - self._driver.now(), 0.0)))
 
     def to_dicts(self) -> list[dict[str, Json]]:
         """Return all events as ``fusion events --json`` lists them."""

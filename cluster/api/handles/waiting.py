@@ -12,7 +12,7 @@ from cluster.api.worlds.driver import Driver
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
-_SHORTEST_LOOK_S = 0.001
+_SHORTEST_POLL_S = 0.001
 _READS_SHOWN = 12
 
 
@@ -23,11 +23,11 @@ def wait_until(
     timeout_s, every_s = values.duration(timeout, "timeout"), values.duration(every, "every")
     if not callable(condition) or inspect.iscoroutinefunction(condition):
         raise InvalidInput("condition: pass a function, such as lambda: vm.state == 'running'")
-    if every_s < _SHORTEST_LOOK_S:
+    if every_s < _SHORTEST_POLL_S:
         raise InvalidInput("every: must be at least 1ms")
     began_s = driver.now()
     while (last := _why_false(driver, condition)) is not None:
-        if (left_s := began_s + timeout_s - driver.now()) < _SHORTEST_LOOK_S / 2:
+        if (left_s := began_s + timeout_s - driver.now()) < _SHORTEST_POLL_S / 2:
             raise WaitTimeout(f"not true after {format_duration(timeout_s)}: {last}")
         driver.run(min(every_s, left_s))
     return driver.now() - began_s

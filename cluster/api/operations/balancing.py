@@ -16,7 +16,7 @@ from fusion.base.reasons import caused_by, with_obstacle
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.settings import USUAL_LEVEL, levels_of
 
-#: Pause between two looks at recommendations that are being carried out.
+#: Pause between two checks of recommendations that are being carried out.
 POLL_S = 0.3
 
 #: States in which a recommendation stays.

@@ -16,7 +16,7 @@ from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.parties import VRM_NODES
 from fusion.errors import FusionError, Refused
 
-#: Time for which hosts are awaited after a switchover of the VRM, and the pause between two looks.
+#: Time for which hosts are awaited after a switchover of the VRM, and the pause between two polls.
 HOSTS_S, POLL_S = 3.0, 0.1
 
 

@@ -75,7 +75,7 @@ def first_request(order: ParsedOrder, request_id: str = "") -> tuple[str, Any]:
     """Return the gRPC method and the message with which ``order`` begins, and send nothing.
 
     Operations check their arguments before that, so this raises ``InvalidInput`` as they do. The
-    method is empty if the operation begins by a look at the deployment or at the sites.
+    method is empty if the operation begins by reading the deployment or the sites.
     """
     try:
         order.send(_Unconnected(request_id)).send(None)

@@ -33,8 +33,8 @@ from fusion.errors import FusionError, NothingRuns, Refused
 
 T = TypeVar("T")
 
-#: Wall time between two looks at a datacenter while its time is awaited.
-_LOOK_S = 0.25
+#: Wall time between two checks of a datacenter while its time is awaited.
+_POLL_S = 0.25
 
 
 class RemoteDriver(Driver):
@@ -117,7 +117,7 @@ class RemoteDriver(Driver):
                 return
             if status_of(self._clock).paused:
                 raise Refused(why_time_waits(self.state))
-            self._thread.run(asyncio.sleep(min(_LOOK_S, left_s / self._clock.speed)))
+            self._thread.run(asyncio.sleep(min(_POLL_S, left_s / self._clock.speed)))
 
     def run_skipping(self, duration_s: float) -> SkippedTime:
         control = self.time_control()

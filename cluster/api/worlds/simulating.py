@@ -29,7 +29,7 @@ from fusion.storage.load_boots import launch_boots_s
 from fusion.units import format_duration
 from fusion.vms.states import VmState
 
-_LOOK_S = 0.25
+_POLL_S = 0.25
 #: Emulated time after which a step of a launch is given up.
 _DONE_WITHIN_S = 3600.0
 #: Time that the start of a VM may need beside its boot.
@@ -103,7 +103,7 @@ def _resumed_world(folder: Path, seed: int | None) -> tuple[SimulatedWorld, bool
 
 
 def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
-    """Let time pass until all sites are up, and yield the progress after each look.
+    """Let time pass until all sites are up, and yield the progress after each poll.
 
     The last one is ``UP``, with a message on VMs that have not started, on steps that have
     reached their time limit, and on silent services.
@@ -113,7 +113,7 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
     unfinished: list[str] = []
     for site in world.sites:
         name = "" if site is world else site.datacenter.name
-        for step, look in _LOOKS.items():
+        for step, progress_of in _STEP_PROGRESS.items():
             with simulation.turn():
                 no_quorum = _missing_quorums(site) if step is LaunchStep.VMS else ""
             unfinished.append(no_quorum)
@@ -123,7 +123,7 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
                 before = done
                 with simulation.turn():
                     facts = site.vrm_facts
-                    done, of, is_over = (0, 1, False) if facts is None else look(site, facts)
+                    done, of, is_over = (0, 1, False) if facts is None else progress_of(site, facts)
                 yield LaunchProgress(step, done, of, _TEXTS.get((step, is_over), ""), site=name)
                 if is_over:
                     break
@@ -132,7 +132,7 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
                 if simulation.now() >= until_s:
                     unfinished.append("" if no_quorum else _time_limit_text(site, step, done, of))
                     break
-                simulation.run(_LOOK_S)
+                simulation.run(_POLL_S)
     silent = _wait_for_services(simulation) if world.datacenter.services else ""
     with simulation.turn():
         failures = [text for site in world.sites for text in _shortfalls(site, began_s)]
@@ -168,7 +168,7 @@ def _wait_for_services(simulation: Simulation) -> str:
             found = facts.part(ServicesService).listed()
         if not found.awaits_answers or simulation.now() >= until_s:
             return silent_services(found)
-        simulation.run(_LOOK_S)
+        simulation.run(_POLL_S)
 
 
 def _time_limit_text(site: SimulatedWorld, step: LaunchStep, done: int, of: int) -> str:
@@ -179,7 +179,7 @@ def _time_limit_text(site: SimulatedWorld, step: LaunchStep, done: int, of: int)
 
 
 #: Progress in a step: done, of, and whether the step is over.
-_Look = Callable[[SimulatedWorld, VrmInspection], tuple[int, int, bool]]
+_StepProgress = Callable[[SimulatedWorld, VrmInspection], tuple[int, int, bool]]
 
 
 def _hosts(site: SimulatedWorld, facts: VrmInspection) -> tuple[int, int, bool]:
@@ -213,7 +213,7 @@ def _unprotected(site: SimulatedWorld, facts: VrmInspection) -> bool:
     return not wanted <= protected and site.loop.now_s < max(ends_s, default=0.0) + 60.0
 
 
-_LOOKS: dict[LaunchStep, _Look] = {
+_STEP_PROGRESS: dict[LaunchStep, _StepProgress] = {
     LaunchStep.VRM: lambda *_: (1, 1, True),
     LaunchStep.HOSTS: _hosts,
     LaunchStep.VMS: _vms,

@@ -16,7 +16,7 @@ class RemainingTime:
 
     There is an estimate only if it would hold even if the speed went on to change as it did between
     the halves of the last parts. So few parts have to agree better than many, and much work that is
-    left needs a long look back. The first parts of all workers count for nothing, since they may
+    left needs a long history. The first parts of all workers count for nothing, since they may
     include preparations.
     """
 
@@ -57,7 +57,7 @@ class RemainingTime:
         done, workers = len(self._ends_s), self._at_once
         left, first = self._total - done, done - parts
         mean_s = self._mean_s(first, done)
-        if mean_s <= 0:  # they ended between two looks at the clock
+        if mean_s <= 0:  # they ended between two readings of the clock
             return None
         earlier_s, later_s = (self._mean_s(*half) for half in pairwise(_edges(first, done, 2)))
         change = abs(later_s - earlier_s) / mean_s

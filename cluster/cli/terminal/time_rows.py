@@ -14,8 +14,8 @@ from cluster.live.timing.status import status_of
 from fusion.base.time_status import TimeStatus, format_waits
 from fusion.units import format_duration
 
-#: Wall time between two looks at the time while a command waits.
-_LOOK_S = 1.0
+#: Wall time between two checks of the time while a command waits.
+_POLL_S = 1.0
 
 
 def time_lines(datacenter: str, status: TimeStatus) -> Iterator[str]:
@@ -54,7 +54,7 @@ def noting_pauses(
     async def watch() -> None:
         clock, was_held = clock_of(run), False
         while True:
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_S)
             status = status_of(clock)
             if status.is_held and not was_held:
                 output.note(why_time_waits(run))

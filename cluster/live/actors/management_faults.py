@@ -38,11 +38,11 @@ class RecordedManagementFaults:
         return ours
 
     def _reasons(self) -> list[str]:
-        if self._active:  # an order that follows the healing comes before the next regular look
+        if self._active:  # an order that follows the healing comes before the next regular poll
             self._read()
         faults = (each.fault for each in self._active)
         return [why_down(fault) for fault in faults if not leaves_node_up(fault, self._node)]
 
     def _read(self) -> None:
-        with suppress(FusionError):  # the regular look logs a damaged record
+        with suppress(FusionError):  # the regular poll logs a damaged record
             self.apply(self._book.active(self._clock.now()))

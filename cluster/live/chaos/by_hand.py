@@ -87,7 +87,7 @@ class LiveFaults:
         return programs_in(supervisor.status()) if supervisor.places.exist else ()
 
     async def settle_programs(self) -> None:
-        # Hosts confirm the beginning of a fault, but find its end only at their next look.
+        # Hosts confirm the beginning of a fault, but find its end only at their next poll.
         await self._lasting.settle_programs(after_s=1.5 * POLL_S)
 
     def holding_time(self) -> AbstractContextManager[object]:

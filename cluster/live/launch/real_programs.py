@@ -28,7 +28,7 @@ from fusion.programs.facts import ListedVm
 from fusion.spec import Datacenter
 from fusion.vms.states import vm_number
 
-#: Wall time between two messages with the time, and between two looks at the VRM's VMs.
+#: Wall time between two messages with the time, and between two checks of the VRM's VMs.
 _TIME_S, _INVENTORY_S = 0.02, 0.5
 _ANSWER_S = 5.0
 
@@ -78,25 +78,25 @@ class RealPrograms:
         known: list[Fault] = []
         while True:
             await asyncio.sleep(_TIME_S)
-            looked_s = time.monotonic()  # noqa: TID251 - the supervisor's lateness is real
+            checked_s = time.monotonic()  # noqa: TID251 - the supervisor's lateness is real
             with suppress(FusionError):  # a damaged record changes nothing
                 active = book.active(clock.now()) if book.is_used() else []
                 has_changed = reachability.update(active, clock.now())
                 lanes = reachability.service_lanes.faulty() if has_changed else sent
                 if lanes != sent:
-                    self.supervisor.set_lanes(lanes, looked_s)
+                    self.supervisor.set_lanes(lanes, checked_s)
                     sent = lanes
                 faults = [each.fault for each in active]
                 if has_changed or faults != known:
                     self.supervisor.set_storage_faults(faults, topology.read())
                     known = faults
-            self.supervisor.confirm_faults(looked_s)
+            self.supervisor.confirm_faults(checked_s)
 
     async def _send_inventory(self, network: Network) -> None:
         revision = ""
         while True:
             await asyncio.sleep(_INVENTORY_S)
-            looked_s = time.monotonic()  # noqa: TID251 - the supervisor compares real instants
+            checked_s = time.monotonic()  # noqa: TID251 - the supervisor compares real instants
             with suppress(grpc.aio.AioRpcError):  # the VRM is away
                 ask = VrmStub(network.channel(VRM)).ListVms
                 query = vrm_pb2.ListVmsQuery(without_use=True, revision=revision)
@@ -104,7 +104,7 @@ class RealPrograms:
                     query = vrm_pb2.ListVmsQuery(without_use=True, ports=True)
                     self.supervisor.set_inventory(_listed(await ask(query, timeout=_ANSWER_S)))
                     revision = present
-                self.supervisor.confirm_inventory(looked_s)
+                self.supervisor.confirm_inventory(checked_s)
 
 
 def _listed(answer: vrm_pb2.ListVmsAnswer) -> list[ListedVm]:

@@ -32,7 +32,7 @@ ORDERS_AT_ONCE = 5
 #: Orders of one client that wait for those. Beyond them its messages wait, too.
 MOST_WAITING = 100
 
-#: Wall time between two looks at a host that hangs.
+#: Wall time between two checks of a host that hangs.
 _AWAKE_S = 0.1
 
 _PING, _PONG = 1, 2

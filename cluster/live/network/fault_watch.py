@@ -46,9 +46,9 @@ class FaultWatch:
         loop = asyncio.get_running_loop()
         self._watching = loop.call_later(self._clock.until_poll_s(), self._watch)
         if self._first or self.book.is_used():
-            self.look()
+            self.poll()
 
-    def look(self) -> None:
+    def poll(self) -> None:
         """Read the recorded faults, and apply the active ones."""
         try:
             in_force = self.book.active(self._clock.now())

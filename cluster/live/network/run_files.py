@@ -206,7 +206,7 @@ def _parts_of_file(file: Path, path: str) -> Iterator[FilePart]:
     with tempfile.TemporaryDirectory() as drafts:
         if file.suffix == ".sqlite":
             copy_store(file, file := Path(drafts, file.name))
-        elif file.suffix == guest_journal.ENDING:  # only this machine can look at its process
+        elif file.suffix == guest_journal.ENDING:  # only this machine can inspect its process
             entries = guest_journal.read_journal(file)
             file = Path(drafts, file.name)
             file.write_bytes(guest_journal.sealed(entries))

@@ -38,8 +38,8 @@ _WORKER = "cluster.live.policies.worker"
 #: Size of a question that the system always accepts at once.
 _BUFFERED_BYTES = 2**16
 
-#: Wall time between two looks at the time that a policy has taken.
-_LOOK_S = 0.02
+#: Wall time between two checks of the time that a policy has taken.
+_POLL_S = 0.02
 
 
 class NoAnswer(FusionError):
@@ -92,7 +92,7 @@ class PolicyProcess:
         if self._is_behind:
             raise NoAnswer(_BUSY, blameless=True)
         coming = self.ask(question, limit_s)
-        if self._comes_within(wait_s, lambda look_s: bool(wait([coming], look_s).done)):
+        if self._comes_within(wait_s, lambda poll_s: bool(wait([coming], poll_s).done)):
             return coming.result()
         self._is_behind = True
         if coming.cancel():
@@ -106,11 +106,11 @@ class PolicyProcess:
 
     def _comes_within(self, limit_s: float, comes: Callable[[float], bool]) -> bool:
         """Return whether something ``comes`` before the process has taken ``limit_s``."""
-        if comes(min(_LOOK_S, limit_s)):  # the usual case needs no stopwatch
+        if comes(min(_POLL_S, limit_s)):  # the usual case needs no stopwatch
             return True
         watch = self.stopwatch()
-        while watch.read_s() < limit_s - _LOOK_S:
-            if comes(_LOOK_S):
+        while watch.read_s() < limit_s - _POLL_S:
+            if comes(_POLL_S):
                 return True
         return False
 

@@ -11,8 +11,8 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.program_data import ProgramData
 from fusion.programs.data import DataOrder
 
-#: Time between two looks for an answer. A simulated world cannot wait for a socket.
-_LOOK_S = 0.005
+#: Time between two polls for an answer. A simulated world cannot wait for a socket.
+_POLL_S = 0.005
 
 
 class SupervisorData(ProgramData):
@@ -37,6 +37,6 @@ class SupervisorData(ProgramData):
             call = self._client.open("data", **asdict(order))
         with closing(call):
             while not call.is_over:
-                await self._clock.sleep(_LOOK_S)
+                await self._clock.sleep(_POLL_S)
                 with self._outside():
                     call.read(wait=False)

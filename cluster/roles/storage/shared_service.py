@@ -65,13 +65,14 @@ class SharedService(shared_volumes_pb2_grpc.ArraySharedVolumesServicer):
 
     @unary
     async def Look(self, request: pb.LookRequest) -> pb.LookReply:
+        """Read the reservation of a shared volume, and the blocks that the request asks for."""
         self._counts.count(Operation.READ)
-        look = self._channels.gate.for_guest(
-            request.vm_number, request.index, partial(self._look, request)
+        read = self._channels.gate.for_guest(
+            request.vm_number, request.index, partial(self._read_reservation_and_blocks, request)
         )
-        return await self._channels.serve((request.vm_number,), look)
+        return await self._channels.serve((request.vm_number,), read)
 
-    def _look(self, request: pb.LookRequest) -> pb.LookReply:
+    def _read_reservation_and_blocks(self, request: pb.LookRequest) -> pb.LookReply:
         vm_number, index, epoch = request.vm_number, request.index, request.epoch
         reader = Sender(vm_number, index, epoch, request.attachment)
         shared = self._shared.member(reader)

@@ -92,13 +92,13 @@ class AimedFaults:
         self.shots = 0
         self._healed = 0
         self.healed_at_s = 0.0
-        world.loop.after_instant.follow(self._look)
+        world.loop.after_instant.follow(self._check)
 
     @property
     def idle(self) -> bool:
         return self._healed == self.shots
 
-    def _look(self) -> None:
+    def _check(self) -> None:
         """Search for migrations and pairs that have entered another phase; called at the end of
         every instant.
         """

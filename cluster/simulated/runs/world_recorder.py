@@ -43,7 +43,7 @@ class WorldRecorder:
         self._gateway.world = world
         self._vrm.follow(world)
         self._parties.follow(world)
-        sample = at_once(self._recorder.look(world.loop.now_s))
+        sample = at_once(self._recorder.take_sample(world.loop.now_s))
         self._faults.read({str(n): span for n, span in enumerate(world.faults)}, sample.patch)
         at_once(self._recorder.add_accounts(sample))
         return sample

@@ -20,7 +20,7 @@ _SEVERITIES = {"critical": 2, "major": 3, "minor": 4, "warning": 5}
 #: RFC 5424 reserves this enterprise number for examples; the emulator has none of its own.
 _ENTERPRISE = 32473
 
-#: Interval between two looks at a connection that is about to close.
+#: Interval between two checks of a connection that is about to close.
 _POLL_S = 0.01
 
 

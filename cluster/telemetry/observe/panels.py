@@ -61,7 +61,7 @@ class Threshold:
 
 FULLNESS = (Threshold(0.75, Colour.WARN), Threshold(0.9, Colour.BAD))
 ANY_IS_BAD = (Threshold(1, Colour.BAD),)
-ANY_IS_WORTH_A_LOOK = (Threshold(1, Colour.WARN),)
+WARN_ON_ANY = (Threshold(1, Colour.WARN),)
 
 
 def steps(thresholds: tuple[Threshold, ...], neutral: Colour = Colour.PLAIN) -> dict[str, Any]:

@@ -127,7 +127,7 @@ class Recorder:
         #: Time in which all hosts report to a VRM that has started again.
         self._reports_s = 3 * datacenter.heartbeat_interval_s
 
-    async def look(self, now_s: float) -> StateSample:
+    async def take_sample(self, now_s: float) -> StateSample:
         """Take a sample. ``now_s`` is the time of its frame if the VRM does not answer."""
         patch, places = Patch(), self._places
         try:

@@ -42,6 +42,7 @@ class RequestDispatcher:
     def __init__(self, connection: Connection, *controls: Control) -> None:
         self._connection = connection
         self._questions: Mapping[str, tuple[Right, Question]] = {
+            # These two released requests return the details that the page's forms need.
             "vm.look": (Right.VIEW, self._describe_vm),
             "vm.defaults": (Right.VIEW, self._describe_new_vm),
             "host.look": (Right.VIEW, self._describe_host),

@@ -96,17 +96,17 @@ class LiveState:
         while True:
             began_s = time.monotonic()
             try:
-                await self.look()
+                await self.take_sample()
             except Exception:  # one unexpected answer must not end the sampling
                 log.exception("look failed")
             await sleep(max(0.1, PERIOD_S - (time.monotonic() - began_s)))
 
-    async def look(self) -> None:
+    async def take_sample(self) -> None:
         now_s = self._now_s()
         stands_still = self._time_facts is not None and now_s == self._sampled_s
         if stands_still and not self.pages.number:
             return
-        sample = await self._recorder.look(now_s)
+        sample = await self._recorder.take_sample(now_s)
         if self._beside:
             await self._beside(sample.patch)
         if self._programs:

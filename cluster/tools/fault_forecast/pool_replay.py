@@ -37,7 +37,7 @@ class PoolReplay:
         self._goes_on = False
 
     def follow(self) -> None:
-        """Look at the pools before a step of the run. The first call is at its beginning."""
+        """Check the pools before a step of the run. The first call is at its beginning."""
         course, states = self._course, self._states
         if not states:
             return

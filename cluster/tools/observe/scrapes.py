@@ -53,7 +53,7 @@ class Scraper:
         self._batch: list[Scrape] = []
         #: The skip whose scrapes are still to be filled in.
         self._skipped: SkippedScrapes | None = None
-        #: Processes at the last look at the targets.
+        #: Processes at the last check of the targets.
         self._population: object = None
         self._last_rows = np.empty(0, np.int64)  # of the last scrape that was sent
         self._sent = 0
@@ -88,7 +88,7 @@ class Scraper:
 
     def _observe(self, world: SimulatedWorld) -> None:
         now_s = world.loop.now_s
-        # A new role needs a heartbeat from the first look at it to publish a view.
+        # A new role needs a heartbeat from its first scrape to publish a view.
         if (population := [site.fabric.population for site in world.sites]) != self._population:
             self._population = population
             for site in self._sites:
@@ -110,7 +110,7 @@ class Scraper:
         now_s = world.loop.now_s
         # The gateway needs a heartbeat to report services, and the VRM another to publish them.
         passing_s = 2 * world.datacenter.heartbeat_interval_s + world.datacenter.tick_s
-        # A run may end sooner after a skip. Its observers then have a last look at its end.
+        # A run may end sooner after a skip. Its observers then scrape it a last time at its end.
         published_s = min(skipped.until_s + passing_s, self._ends_s)
         if now_s < skipped.until_s - _TOLERANCE_S:
             if self._due_instants_s(now_s):

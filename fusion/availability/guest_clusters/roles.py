@@ -13,7 +13,7 @@ from fusion.storage.reservations import Reservation
 class Role(StrEnum):
     """Role of a member, as its guest sees it."""
 
-    JOINING = "joining"  # it is not registered, or has yet to look
+    JOINING = "joining"  # it is not registered, or has yet to read the volume
     STANDBY = "standby"
     ACTIVE = "active"
 
@@ -54,18 +54,18 @@ class ReservationStep(NamedTuple):
 
 
 def next_step(
-    vm: int, look: VolumeObservation, silent: Collection[int], *, together: bool
+    vm: int, observed: VolumeObservation, silent: Collection[int], *, together: bool
 ) -> ReservationStep:
     """Return the next step of ``vm``; the signs of the VMs in ``silent`` are overdue.
 
     No step releases the reservation: while nobody held it, late writes would pass.
     """
-    reservation = look.reservation
+    reservation = observed.reservation
     if vm not in reservation.keys:
         return ReservationStep(Verb.REGISTER)
     if reservation.type is None:
         return ReservationStep(Verb.RESERVE)
-    for other in look.watched(vm, together=together):
+    for other in observed.watched(vm, together=together):
         if other in silent:
             return ReservationStep(Verb.PREEMPT, other)
     return ReservationStep(Verb.SERVE if reservation.holds(vm) else Verb.WAIT)

@@ -17,7 +17,7 @@ SIGN_BYTES = 512
 LOG_OFFSET = MOST_MEMBERS * SIGN_BYTES
 
 #: Time between two reads of the signs.
-LOOK_S = 0.5
+POLL_S = 0.5
 
 
 class Sign(NamedTuple):

@@ -168,7 +168,7 @@ def _failed_period(outage: GuestOutage, waits: Sequence[Wait], facts: Facts) -> 
     to_s = _given_up_s(outage, waits) if outage.is_open else outage.to_s
     gaps = [gap for gap in facts.gaps.get(outage.vm, ()) if gap[0] < to_s and gap[1] > from_s]
     if gaps and all(step.cause in OF_DISKS for step in outage.steps):
-        # Clients date a wait for a disk better than a host, which looks once in a renewal.
+        # Clients date a wait for a disk better than a host, which checks once in a renewal.
         return max(from_s, min(gap[0] for gap in gaps)), min(to_s, max(gap[1] for gap in gaps))
     return from_s, to_s
 

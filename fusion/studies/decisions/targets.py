@@ -85,8 +85,8 @@ class Targets:
     def __init__(self, every_host: Hosts, held: Held, overload: Overload, hosts: Ints) -> None:
         self.hosts = hosts
         self._overload, self._curves = overload, every_host.curves
-        self._looks_back = overload.samples > 0
-        self._limit = math.inf if self._looks_back else overload.limit
+        self._uses_history = overload.samples > 0
+        self._limit = math.inf if self._uses_history else overload.limit
         self.checks_memory = bool(np.isfinite(every_host.memory).any())
         self._capacity = every_host.capacity_mhz[hosts]
         self._core = every_host.core_mhz[hosts]
@@ -124,7 +124,7 @@ class Targets:
 
     def room_mhz(self) -> Floats:
         """Return what the processors of the hosts ``[N]`` have left for more VMs."""
-        held_mhz = self._used if self._looks_back else self._wanted
+        held_mhz = self._used if self._uses_history else self._wanted
         room_mhz = np.maximum(min(self._limit, 1.0) * self._capacity - held_mhz, 0.0)
         return np.where(self._core <= 0, 0.0, room_mhz)
 
@@ -183,7 +183,7 @@ class Targets:
                 before[place] = wanted, used, free, added, expected, history
             added += self._least_of[place] * demand_mhz - _ROUNDING_W
             self._hold(place, wanted + demand_mhz, used + demand_mhz, free - memory, added)
-            if self._looks_back:
+            if self._uses_history:
                 self._history_of[place] = self._history_with(number, place)
                 rise = self._predicted_mhz[number] / self._capacity_of[place]
                 self._predicted_of[place] += rise
@@ -201,7 +201,7 @@ class Targets:
         """Return the cost ``[K, N]`` of each host for each VM; infinite if it cannot take it."""
         demand_mhz = vms.demand_mhz[:, None]
         load = (self._used + demand_mhz) / self._capacity
-        if self._looks_back:
+        if self._uses_history:
             excluded = load > 1
         else:
             wanted = load
@@ -232,7 +232,7 @@ class Targets:
                 return -1
             if place != exact and added_of[place]:
                 cost[place], exact = self._cost_of(place, demand_mhz, vcpu_mhz, memory), place
-            elif self._looks_back and self._overloads(number, place):
+            elif self._uses_history and self._overloads(number, place):
                 cost[place] = math.inf
             else:
                 return place

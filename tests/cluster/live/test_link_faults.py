@@ -55,7 +55,7 @@ class Process:
         return self.book.add(WrittenFault("", fault, owner, **more)).name
 
     def reaches(self, peer, caller=""):
-        self.faults.watch.look()
+        self.faults.watch.poll()
         return self.faults.links[caller or self.name].link(peer, Plane.STORAGE).healthy
 
 
@@ -119,12 +119,12 @@ def test_links_are_derived_again_only_after_a_change(tmp_path):
     host, changes = Process(tmp_path, "h2"), []
     host.faults.of_links.changed.follow(lambda: changes.append(None))
     host.add(cut("h1", "h2"))
-    host.faults.watch.look()
+    host.faults.watch.poll()
     host.record(notes=["no input"])
-    host.faults.watch.look()
+    host.faults.watch.poll()
     assert len(changes) == 1
     save_datacenter(host.datacenter, tmp_path)
-    host.faults.watch.look()
+    host.faults.watch.poll()
     assert len(changes) == 2
 
 
@@ -135,7 +135,7 @@ def test_named_and_derived_links_flap_without_a_poll(tmp_path, peer):
         way = host.faults.links["h2"].link(peer, Plane.STORAGE).out
         flapping = LinkFlapping(peers=("h2",), down_s=0.02, up_s=0.02)
         name = host.add(replace(cut("h1", "h2"), kind=FaultKind.FLAPPING, parameters=flapping))
-        host.faults.watch.look()
+        host.faults.watch.poll()
         async with asyncio.timeout(30):
             for _ in range(2):
                 while way.healthy:  # noqa: ASYNC110 - there is no event to wait for
@@ -161,5 +161,5 @@ def test_pools_and_majorities_add_parties_that_confirm_a_fault(tmp_path, top, pl
     gateway, fault = Process(tmp_path, "gateway", top), cut("h1", "h2", planes=(plane,))
     assert affected_parties(fault, gateway.datacenter) == {"h1", "h2", *others}
     name = gateway.add(fault)
-    gateway.faults.watch.look()
+    gateway.faults.watch.poll()
     assert gateway.book.applied_by(name) == others & {"gateway"}

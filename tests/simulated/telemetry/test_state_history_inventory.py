@@ -43,7 +43,7 @@ class Console:
             self._world.run_until(self._world.loop.now_s + 1.0)
             self._vrm.follow(self._world)
             self._parties.follow(self._world)
-            self._tables.apply(at_once(self._recorder.look(self._world.loop.now_s)).patch)
+            self._tables.apply(at_once(self._recorder.take_sample(self._world.loop.now_s)).patch)
 
     def present(self, table: str) -> dict[str, Any]:
         rows = self._tables.tables.get(table, {}).values()

@@ -37,7 +37,7 @@ class Watched:
         for second in range(now_s + 1, now_s + seconds + 1):
             self.world.run_until(max(float(second), self.world.loop.now_s))
             self._channel.follow(self.world)
-            self.book.apply(at_once(self._recorder.look(float(second))).patch)
+            self.book.apply(at_once(self._recorder.take_sample(float(second))).patch)
 
     def rows(self, table: str) -> list[Any]:
         return list(self.book.tables.get(table, {}).values())

@@ -14,7 +14,7 @@ from cluster.files.datacenter.reading.tree import BadValue, TooDeep, Tree
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 
 
-# A file whose kind is unknown is looked at before it is loaded, and its base for a record too.
+# A file whose kind is unknown is inspected before it is loaded, and its base for a record too.
 @lru_cache(maxsize=2)
 def parse(text: str, source: str) -> tuple[object, Sequence[str]]:
     """Return the tree in ``text``, which is not to be changed, with a mistake for every duplicate

@@ -25,7 +25,7 @@ class Entry:
     defaults. The docstring of a key describes it for editors and for the reference of keys, and
     ends in a sentence ``Default: ….`` where the attribute does not show the default.
 
-    Unknown keys and wrong types are flaws, unless a class has ``others``. A type is looked at when
+    Unknown keys and wrong types are flaws, unless a class has ``others``. A type is inspected when
     a file has its key; a name in it that the module of the class lacks is a module beside it, which
     is imported then.
     """

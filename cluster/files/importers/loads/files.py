@@ -31,7 +31,7 @@ from fusion.errors import InvalidInput, Refused
 #: Load that is no share of a VM.
 _MOST_PERCENT = 100.0
 
-#: Notation for a look at the form of a table, to which its values do not matter.
+#: Notation for checking the form of a table, to which its values do not matter.
 _ANY_NOTATION = tables.Notation(decimal_mark=".", day_first=True)
 
 

@@ -83,7 +83,7 @@ class EmulatedHosts:
     def _see(self, view: FleetView) -> None:
         powered = self._agent.powered
         if view.now_s < self._seen_s:
-            return  # it waited for this thread, which has looked at a later one
+            return  # it waited for this thread, which has read a later one
         if view.vms.state is self._seen and powered is self._powered:
             return  # only time has passed
         self._seen_s = view.now_s

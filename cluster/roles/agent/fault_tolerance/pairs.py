@@ -49,7 +49,7 @@ class AgentPairs:
         self._standbys = standbys
         self._primaries: OrderedDict[tuple[str, str], Primary] = OrderedDict()  # by host and pair
         self._copies: OrderedDict[tuple[str, str], Standby] = OrderedDict()
-        self._open_primaries: list[Primary] = []  # and some that have ended since the last look
+        self._open_primaries: list[Primary] = []  # and some that have ended since the last check
         self._open_copies: list[Standby] = []
         self._heartbeats = PairHeartbeats(context, network, self.primaries, self.standbys)
 

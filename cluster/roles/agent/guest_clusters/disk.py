@@ -50,7 +50,7 @@ class ClusterDisk:
         #: still on their way, also those of earlier boots.
         self.settled = False
 
-    async def look(self) -> VolumeObservation:
+    async def observe(self) -> VolumeObservation:
         """Return the reservation and the signs of life."""
         reply = await self._read(0, len(self._guest.cluster.vms))
         signs = (Sign.decoded(block.data) for block in reply.blocks if block.offset < LOG_OFFSET)

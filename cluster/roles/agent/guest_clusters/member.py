@@ -20,7 +20,7 @@ from fusion.availability.guest_clusters.roles import (
     VolumeObservation,
     next_step,
 )
-from fusion.availability.guest_clusters.signs import LOOK_S, Silences
+from fusion.availability.guest_clusters.signs import POLL_S, Silences
 from fusion.availability.guest_clusters.spec import SIGN_S
 from fusion.errors import DatastoreFull, FusionError, Refused, ReservationConflict
 from fusion.storage.reservations import Action, Reservation, ReservationCommand, ReservationType
@@ -71,11 +71,11 @@ class Member:
         self._complete = False  # the log was read after this member became its only writer
         self._writing = asyncio.Lock()
         self._served = False  # it has reported that it is active, maybe on another host
-        self._unused_s = math.inf  # first look at a volume that nobody has used
+        self._unused_s = math.inf  # first poll of a volume that nobody has used
         self._full_s = -math.inf  # last refusal for lack of room, unless entries were written since
         self._written_s = math.inf  # last confirmed write
         self._switches: list[int] = []  # requests to take over, by the takeovers before them
-        self._look_s = self._sign_s = self._follow_s = -math.inf  # when each is due
+        self._poll_s = self._sign_s = self._follow_s = -math.inf  # when each is due
 
     # Requests
 
@@ -105,7 +105,7 @@ class Member:
         one is active. Raises ``Refused`` and ``GuestSilent``.
         """
         self._switches.append(takeovers)
-        self._look_s = -math.inf
+        self._poll_s = -math.inf
         try:
             while self.role is not Role.ACTIVE:
                 if self.takeovers > takeovers and self.role is Role.STANDBY:
@@ -142,7 +142,7 @@ class Member:
     # Memory, which goes with the VM
 
     def packed(self) -> bytes:
-        """Return its memory. Role and turn are left out: on the next host, it looks and asks."""
+        """Return its memory. Role and turn are left out: on the next host, it polls and asks."""
         state = self.takeovers, self._served, self.log.packed().decode(), self._silences.packed()
         return json.dumps(state).encode()
 
@@ -182,14 +182,14 @@ class Member:
             self._cluster.together,
             self._clock.now(),
         )
-        look_s = self._look_s if together or not active else math.inf
+        poll_s = self._poll_s if together or not active else math.inf
         sign_s = self._sign_s if active else math.inf
         follow_s = math.inf if self._complete else self._follow_s
         free_s = self._disk.free_s(self.log) if active and self._waiting else math.inf
         if not self._waiting:
             self._turns.note_served()
-        if now_s >= look_s:
-            await self._look()
+        if now_s >= poll_s:
+            await self._poll()
         elif active and (now_s >= sign_s or not self._disk.settled):
             async with self._writing:
                 await self._write()
@@ -200,22 +200,22 @@ class Member:
             if await self._disk.read_more(self.log) is not None:
                 self._follow_s = now_s + FOLLOW_S
         else:
-            due_s = min(look_s, sign_s, follow_s, free_s if free_s > now_s else math.inf)
+            due_s = min(poll_s, sign_s, follow_s, free_s if free_s > now_s else math.inf)
             await self.changed.wait_until(self._clock, due_s)
             if self._turns.missed and self._waiting:  # the other may have moved
-                self._turns.missed, self._look_s = False, -math.inf
+                self._turns.missed, self._poll_s = False, -math.inf
 
-    async def _look(self) -> None:
-        """Read reservation and signs, and take the next step. After a command, look again: its
+    async def _poll(self) -> None:
+        """Read reservation and signs, and take the next step. After a command, poll again: its
         answer may be lost, and another member may have been faster.
         """
         together, began_s = self._cluster.together, self._clock.now()
-        look = await self._disk.look()
-        self._others = look.watched(self._vm, together=together)
+        observed = await self._disk.observe()
+        self._others = observed.watched(self._vm, together=together)
         self._silences.note_read(self._others, began_s)
-        self.takeovers = max(self.takeovers, look.takeovers)
+        self.takeovers = max(self.takeovers, observed.takeovers)
         silent = self._silent()
-        verb, victim = next_step(self._vm, look, silent, together=together)
+        verb, victim = next_step(self._vm, observed, silent, together=together)
         if verb is Verb.REGISTER:
             self._step_down(None)
             if not together or await self._may_join(silent):
@@ -223,11 +223,11 @@ class Member:
                 return
             self._waiting.refuse(self._not_active())
         elif verb is Verb.RESERVE:
-            if together or look.signs or self._has_waited_for_earlier_members(began_s):
+            if together or observed.signs or self._has_waited_for_earlier_members(began_s):
                 await self._disk.send(ReservationCommand(Action.RESERVE, 0, self._reservation_type))
                 return
         elif verb is Verb.PREEMPT:
-            await self._preempt(victim, look)
+            await self._preempt(victim, observed)
             return
         elif verb is Verb.WAIT:
             self._step_down(None)
@@ -235,9 +235,9 @@ class Member:
             if not self._suspects():
                 self._waiting.refuse(self._not_active())
         elif self.role is not Role.ACTIVE:
-            await self._become_active(look)
+            await self._become_active(observed)
         left_s = (self._cluster.silence_s - self._silences.of(vm) for vm in self._others)
-        self._look_s = began_s + min([LOOK_S, *(each for each in left_s if each > CHECK_S)])
+        self._poll_s = began_s + min([POLL_S, *(each for each in left_s if each > CHECK_S)])
 
     def _suspects(self) -> bool:
         """Return whether a takeover may come; a standby then lets entries wait for it."""
@@ -272,8 +272,8 @@ class Member:
             return ReservationType.WRITE_EXCLUSIVE_REGISTERED
         return ReservationType.WRITE_EXCLUSIVE
 
-    async def _preempt(self, victim: int, look: VolumeObservation) -> None:
-        key = look.reservation.keys.get(victim, look.reservation.holder_key)
+    async def _preempt(self, victim: int, observed: VolumeObservation) -> None:
+        key = observed.reservation.keys.get(victim, observed.reservation.holder_key)
         self._turns.forget_silence()
         try:
             await self._disk.send(ReservationCommand(Action.PREEMPT, key, self._reservation_type))
@@ -282,16 +282,16 @@ class Member:
         if self._cluster.together:
             self.takeovers += 1
             self._sign_s = -math.inf
-            name = look.signs[victim].name if victim in look.signs else vm_id(victim)
+            name = observed.signs[victim].name if victim in observed.signs else vm_id(victim)
             self.guest.report(TAKEOVER, f"evicted {name} from {self._title}")
 
-    async def _become_active(self, look: VolumeObservation) -> None:
+    async def _become_active(self, observed: VolumeObservation) -> None:
         """Write a sign first: once that is confirmed, no earlier write of this VM takes effect."""
         self.role = Role.JOINING
-        before = None if self._cluster.together else look.last_active
+        before = None if self._cluster.together else observed.last_active
         takes_over = before is not None and before.vm != self._vm
         if not self._cluster.together:
-            self.takeovers = look.takeovers + takes_over
+            self.takeovers = observed.takeovers + takes_over
         async with self._writing:
             await self._write()
         self.role = Role.ACTIVE
@@ -306,7 +306,7 @@ class Member:
         if self.role is Role.ACTIVE:
             how = "had a write refused" if conflict else "was evicted"
             self.guest.report(REFUSED, f"{how} and is no longer active in {self._title}")
-            self._look_s = -math.inf
+            self._poll_s = -math.inf
         self.role, self._complete, self._served = Role.JOINING, False, False
         self._turns.drop()
 
@@ -339,7 +339,7 @@ class Member:
         if asked is None or reservation.keys.keys() <= {self._vm, *asked}:
             return True
         self._turns.drop()
-        self._look_s = -math.inf
+        self._poll_s = -math.inf
         return False
 
     async def _write(self, blocks: Sequence[LedgerBlock] = ()) -> None:

@@ -61,7 +61,7 @@ class Ends:
         return [copy.answers(now_s) for copy in self.copies]
 
     def all_able(self, copies: VmCopies, now_s: float) -> bool:
-        """Return whether all of them may, usually without a look at each: leases only grow."""
+        """Return whether all of them may, usually without checking each: leases only grow."""
         if copies.frozen():
             return all(self.able(now_s))
         if now_s >= self.leased_until_s:

@@ -87,7 +87,7 @@ class PoolKeeper:
         self.update()
 
     async def keep_time(self, until: asyncio.Future[None]) -> None:
-        """Look at the models regularly, so that a longer pause shows that the role stood still."""
+        """Check the models regularly, so that a longer pause shows that the role stood still."""
         while not until.done():
             self.refresh()
             with suppress(TimeoutError):

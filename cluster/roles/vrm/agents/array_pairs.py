@@ -58,12 +58,12 @@ class ArrayPairWatch:
             await clock.sleep(rest_of_interval_s(clock, asked_s, self._interval_s))
             asked_s = clock.now()
             before = set(self._alone)
-            await asyncio.gather(*map(self._look_at, self._arrays))
+            await asyncio.gather(*map(self._check, self._arrays))
             self._alarm.update(
                 before & self._alone, "array {} has no standby", "array {} has a standby"
             )
 
-    async def _look_at(self, array: ArraySpec) -> None:
+    async def _check(self, array: ArraySpec) -> None:
         """Follow the active node of ``array``; without one, the last answer stands."""
         limit_s = self._core.interval_s
         roles = await asyncio.gather(*(role_of(self._stubs[it], limit_s) for it in array.nodes))

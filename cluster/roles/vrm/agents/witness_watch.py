@@ -13,7 +13,7 @@ from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
 from fusion.policy.active_standby import ACTIVE
 
-#: Heartbeat intervals between two looks at the nodes.
+#: Heartbeat intervals between two checks of the nodes.
 EVERY = 6.0
 
 

@@ -39,7 +39,7 @@ class ThresholdScan:
         while True:
             await self.core.clock.sleep(self._every_s)
             self.scan()
-            self.core.hooks.look_at_conditions()
+            self.core.hooks.check_conditions()
 
     def scan(self) -> None:
         for name, threshold in self.thresholds.all().items():

@@ -64,7 +64,7 @@ class ComputeParts:
         self.networks = networks.build(core, datacenter, self.annotations)
         networks.serve(core, datacenter, network, self.networks)
         services.build(core, datacenter)
-        core.hooks.look_at_conditions.follow(ReserveWatch(core, resync).check)
+        core.hooks.check_conditions.follow(ReserveWatch(core, resync).check)
         self.availability = availability.build(
             core,
             self.agents,

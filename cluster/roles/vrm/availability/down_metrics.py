@@ -20,7 +20,7 @@ class DownMetrics:
         self._unwatched = unwatched_vms(core.inventory.datacenter)
         #: Revision of the inventory at which ``_candidates`` were chosen.
         self._revision = -1
-        #: VMs in a state of ``_MAY_BE_DOWN``, so that a scrape need not look at running VMs.
+        #: VMs in a state of ``_MAY_BE_DOWN``, so that a scrape need not check running VMs.
         self._candidates: list[Vm] = []
 
     def publish(self) -> None:

@@ -57,7 +57,7 @@ class HostPower:
         tasks.update(it for it in under_way if it.kind in _BOOTING and it.entity in booting)
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
-        every_s = RETURN_INTERVALS * self.core.interval_s  # between two looks at the power
+        every_s = RETURN_INTERVALS * self.core.interval_s  # between two checks of the power
         for _, until_s in self._boots:
             conditions.intervals_s.add(every_s)
             conditions.expect("a host is booting", until_s - every_s - self.core.clock.now())

@@ -31,7 +31,7 @@ _ENDS = {
     (State.NO_WRITES, State.NO_ACTIVE): "has also lost its active member",
 }
 
-#: Heartbeat intervals between two looks at the members.
+#: Heartbeat intervals between two checks of the members.
 EVERY = 2.0
 #: Time that members have after their boot to form a guest cluster for the first time.
 FORMING_S = 30.0
@@ -61,7 +61,7 @@ class ClusterAlarms:
                 conditions.busy_with(f"a member of guest cluster {name} may take over")
 
     async def keep_watch(self) -> None:
-        """Look at all guest clusters until cancelled."""
+        """Check all guest clusters until cancelled."""
         while True:
             await self._core.clock.sleep(self._every_s)
             for condition in await self._watch.read(list(self._watch.clusters.values())):

@@ -19,7 +19,7 @@ from fusion.errors import FusionError
 from fusion.vms.hot_plug.automatic import Loads, busy_vcpus, decide, fits, vcpus_of
 from fusion.vms.states import VmState
 
-#: Time between two looks at the loads, unless heartbeats are rarer.
+#: Time between two checks of the loads, unless heartbeats are rarer.
 PERIOD_S = 10.0
 
 #: Kind of its events.

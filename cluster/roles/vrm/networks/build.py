@@ -107,7 +107,7 @@ def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks
         core.switch = SwitchFacade(switch, peers)
         core.hooks.swept.follow(switch.sync.sweep)
         core.hooks.vm_placed.follow(switch.sync.note_placement)
-        core.hooks.look_at_conditions.follow(switch.mirrors.report)
+        core.hooks.check_conditions.follow(switch.mirrors.report)
         core.hooks.vms_specified.follow(lambda _: switch.ports.update_soon())
         core.hooks.vm_deleted.follow(lambda _: switch.ports.update_soon())
         core.hooks.vm_placed.follow(switch.ports.release_soon)

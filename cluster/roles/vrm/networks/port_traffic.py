@@ -34,7 +34,7 @@ log = Logger(__name__)
 
 #: Share of a heartbeat interval after which a capture looks for its port again. A VM that migrates
 #: takes longer, so that the next host captures from its arrival on.
-_LOOK = 0.1
+_LOCATE_SHARE = 0.1
 #: Messages of agents that wait for an operator. More of them wait at the agents.
 _WAITING = 4
 
@@ -93,7 +93,7 @@ class PortTrafficService(capture_pb2_grpc.PortTrafficServicer):
         _, port = self._switch.ports.find(request.port)
         capture = _FollowedPort(self._core, self._switch, self._agents, port.name)
         context.add_done_callback(lambda _: capture.end())
-        capture.look()
+        capture.locate_port()
         await capture.wait_until_begun()
         yield pb.CapturedFrames(
             host=port.host, port=port.name, starts_at=self._starts_at.isoformat()
@@ -130,14 +130,14 @@ class _FollowedPort:
         self._streams: dict[str, _Stream] = {}  # by host
         self._messages: asyncio.Queue[pb.CapturedFrames] = asyncio.Queue(_WAITING)
         self._begun = asyncio.Event()
-        self._looked_s = 0.0
+        self._located_s = 0.0
 
     async def next(self) -> pb.CapturedFrames:
         """Return the next message, from whichever host has one."""
         while True:
-            left_s = self._looked_s + _LOOK * self.core.interval_s - self.core.clock.now()
+            left_s = self._located_s + _LOCATE_SHARE * self.core.interval_s - self.core.clock.now()
             if left_s <= 0.0:
-                self.look()
+                self.locate_port()
                 continue
             try:
                 async with self.core.clock.timeout(left_s):
@@ -145,12 +145,12 @@ class _FollowedPort:
             except TimeoutError:
                 continue
 
-    def look(self) -> None:
+    def locate_port(self) -> None:
         """Begin and end streams, so that all hosts take part that can have frames.
 
         Raises ``NotFound`` once the VM was deleted.
         """
-        now_s = self._looked_s = self.core.clock.now()
+        now_s = self._located_s = self.core.clock.now()
         wanted = self._requests()
         for host, stream in list(self._streams.items()):
             broken = stream.task.done() and now_s - stream.begun_s >= self.core.interval_s

@@ -13,7 +13,7 @@ from fusion.policy.sites import SiteRole
 #: Kind of the events.
 LATE = "site.copy-late"
 
-#: Time by which a look comes after the last allowed instant, so that no rounding hides the excess.
+#: Time by which a check comes after the last allowed instant, so that no rounding hides the excess.
 _AFTER_S = 0.001
 
 

@@ -25,8 +25,8 @@ from fusion.vms.states import VmState
 #: Time for which a step may wait after its first attempt, before that counts as a problem.
 PATIENCE_S = 60.0
 
-#: Looks at the VMs of a step in each heartbeat interval.
-LOOKS = 4
+#: Polls of the VMs of a step in each heartbeat interval.
+POLLS = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +116,7 @@ class OrderedStart:
             if clock.now() > stuck_s and not order.recovery.problem:
                 order.stuck(why)
                 continue
-            await clock.sleep(self.core.interval_s / (1 if order.recovery.problem else LOOKS))
+            await clock.sleep(self.core.interval_s / (1 if order.recovery.problem else POLLS))
         return False
 
     async def _attempt(self, task: Task, vms: Sequence[Vm], *, again: bool) -> list[StartFailure]:

@@ -21,8 +21,8 @@ from fusion.vms.states import VmState
 #: States of VMs that no host has.
 AT_REST = (VmState.STOPPED, VmState.CREATING, VmState.HIBERNATED)
 
-#: Looks at the VMs in each heartbeat interval.
-LOOKS = 2
+#: Polls of the VMs in each heartbeat interval.
+POLLS = 2
 
 
 @dataclass(eq=False)
@@ -57,7 +57,7 @@ class GroupStop:
                     self._order(vm, tasks, forced=True, why=explain_overdue(vm.spec, vm.state))
                 else:
                     self._order(vm, tasks, forced=False)
-            await clock.sleep(self.core.interval_s / LOOKS)
+            await clock.sleep(self.core.interval_s / POLLS)
         return [task.forced_stops for task in tasks.values() if task.forced_stops]
 
     async def switch_off(self, vms: Sequence[Vm], wanted: Callable[[], bool]) -> None:
@@ -66,7 +66,7 @@ class GroupStop:
         while wanted() and (left := [vm for vm in vms if not is_at_rest(vm)]):
             for vm in left:
                 self._order(vm, tasks, forced=True)
-            await self.core.clock.sleep(self.core.interval_s / LOOKS)
+            await self.core.clock.sleep(self.core.interval_s / POLLS)
 
     def _order(self, vm: Vm, tasks: dict[Vm, Task], *, forced: bool, why: str = "") -> None:
         """Request the next step towards the stop of a VM, unless the last one is under way.

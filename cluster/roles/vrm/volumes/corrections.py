@@ -76,7 +76,7 @@ class VolumeCorrections:
 
     def __post_init__(self) -> None:
         self._reported: dict[Host, int] = {}
-        self._doubted: dict[Host, int] = {}  # and the looks at which its digest differed
+        self._doubted: dict[Host, int] = {}  # and the checks at which its digest differed
         self._asked: set[Host] = set()
         self._watching = False
         #: Corrections since the start of the VRM, by aspect.
@@ -103,14 +103,14 @@ class VolumeCorrections:
             self.core.spawn(self._watch())
 
     async def _watch(self) -> None:
-        """Look at doubted hosts once in an interval, until there are none."""
+        """Check doubted hosts once in an interval, until there are none."""
         while self._doubted:
             await self.core.clock.sleep(self.core.interval_s)
             for host in list(self._doubted):
-                self._look_at(host)
+                self._check(host)
         self._watching = False
 
-    def _look_at(self, host: Host) -> None:
+    def _check(self, host: Host) -> None:
         if not host.reachable:  # its first report after that counts as a change
             del self._doubted[host], self._reported[host]
             return

@@ -18,7 +18,8 @@ from fusion.health.host_vms import unwatched_vms
 log = Logger(__name__)
 
 #: Durable counter: the last instant at which the VRM worked while a VM waited.
-_LOOKED_MS = "waits_looked_ms"
+#: Stored counter with the instant of the last check.
+_CHECKED_MS = "waits_looked_ms"
 
 #: Heartbeat intervals without an update after which the VRM itself was suspended.
 _SUSPENDED = 3.0
@@ -54,17 +55,17 @@ class WaitWatch:
         self._core = core
         self._estimator = estimator
         self._is_restarted = core.generation > 1
-        self._looked_s = core.clock.now()
+        self._checked_s = core.clock.now()
         if self._is_restarted:
             ((event_s,),) = core.store.read("SELECT ifnull(max(time_s), 0) FROM events")
-            self._looked_s = max(core.store.counter(_LOOKED_MS) / 1e3, event_s)
+            self._checked_s = max(core.store.counter(_CHECKED_MS) / 1e3, event_s)
         self._is_update_due = False
         datacenter = core.inventory.datacenter
         self._unwatched = unwatched_vms(datacenter).difference(datacenter.manager.vms)
         core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
-        self._looked_s += skip.lasting_s
+        self._checked_s += skip.lasting_s
 
     def update_soon(self) -> None:
         """Update once for all changes of this step."""
@@ -98,9 +99,9 @@ class WaitWatch:
 
     def outdated_since_s(self) -> float | None:
         """Return the beginning of an absence of the VRM that no update has recorded yet."""
-        idle_s = self._core.clock.now() - self._looked_s
+        idle_s = self._core.clock.now() - self._checked_s
         was_suspended = idle_s > _SUSPENDED * self._core.interval_s
-        return self._looked_s if self._is_restarted or was_suspended else None
+        return self._checked_s if self._is_restarted or was_suspended else None
 
     def update(self) -> None:
         core = self._core
@@ -109,13 +110,13 @@ class WaitWatch:
         was_away = self.outdated_since_s() is not None
         with core.store.transaction():
             if was_away:
-                core.waits.add(Wait("", WaitCause.VRM_DOWN, "", self._looked_s, now_s))
-            known_until_s = self._looked_s if was_away else now_s
+                core.waits.add(Wait("", WaitCause.VRM_DOWN, "", self._checked_s, now_s))
+            known_until_s = self._checked_s if was_away else now_s
             core.waits.update(declared, now_s, known_until_s)
             if was_away or any(wait.cause is not WaitCause.ORDER for wait in declared):
-                core.store.set_counter(_LOOKED_MS, math.floor(now_s * 1e3))
+                core.store.set_counter(_CHECKED_MS, math.floor(now_s * 1e3))
         self._is_restarted = False
-        self._looked_s = now_s
+        self._checked_s = now_s
 
     def count_open(self) -> dict[tuple[str], int]:
         """Return the number of open waits of each cause. Zeros let a graph return to its base."""

@@ -22,7 +22,7 @@ from cluster.telemetry.observe.host_states import (
 )
 from cluster.telemetry.observe.marks import FAULTS, restarts
 from cluster.telemetry.observe.panels import (
-    ANY_IS_WORTH_A_LOOK,
+    WARN_ON_ANY,
     Colour,
     Lines,
     Palette,
@@ -85,7 +85,7 @@ _OVERVIEW = PanelRow(
             "VMs that were lost and haven't restarted yet.",
             (Query(f"sum(fusion_vrm_failovers_under_way{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
-            thresholds=ANY_IS_WORTH_A_LOOK,
+            thresholds=WARN_ON_ANY,
             absent=NO_VRM,
         ),
         Stat(
@@ -93,7 +93,7 @@ _OVERVIEW = PanelRow(
             "Fenced VMs that are waiting for a restart, for capacity or for management.",
             (Query(f"sum(fusion_vrm_restarts_waiting{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
-            thresholds=ANY_IS_WORTH_A_LOOK,
+            thresholds=WARN_ON_ANY,
             absent=NO_VRM,
         ),
         Stat(

@@ -6,7 +6,7 @@ from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Annotation, Dashboard, PanelRow
 from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
-    ANY_IS_WORTH_A_LOOK,
+    WARN_ON_ANY,
     Colour,
     Heat,
     Lines,
@@ -38,7 +38,7 @@ _NUMBERS = PanelRow(
                 ),
             ),
             Unit.NUMBER,
-            thresholds=ANY_IS_WORTH_A_LOOK,
+            thresholds=WARN_ON_ANY,
             absent=NO_VRM,
         ),
         Stat(
@@ -58,7 +58,7 @@ _NUMBERS = PanelRow(
                 ),
             ),
             Unit.NUMBER,
-            thresholds=ANY_IS_WORTH_A_LOOK,
+            thresholds=WARN_ON_ANY,
             absent=NO_VRM,
         ),
         Stat(

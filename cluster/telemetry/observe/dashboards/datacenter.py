@@ -25,8 +25,8 @@ from cluster.telemetry.observe.host_states import (
 from cluster.telemetry.observe.marks import FAULTS, HELD_TIME
 from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
-    ANY_IS_WORTH_A_LOOK,
     FULLNESS,
+    WARN_ON_ANY,
     Colour,
     Heat,
     Lines,
@@ -140,7 +140,7 @@ _OVERVIEW = PanelRow(
             "Alerts that are firing in this datacenter.",
             (Query(f"count({_FIRING}) or vector(0)", "alerts"),),
             Unit.NUMBER,
-            thresholds=ANY_IS_WORTH_A_LOOK,
+            thresholds=WARN_ON_ANY,
             width=3,
         ),
         Stat(

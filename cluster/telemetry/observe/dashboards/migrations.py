@@ -8,7 +8,7 @@ from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.links import TO_HOST
 from cluster.telemetry.observe.marks import FAULTS, migrations
 from cluster.telemetry.observe.panels import (
-    ANY_IS_WORTH_A_LOOK,
+    WARN_ON_ANY,
     Lines,
     Stat,
     Unit,
@@ -79,7 +79,7 @@ _COUNTS = PanelRow(
             (Query(counted(f'fusion_vrm_migrations_total{{{HERE}, outcome!="moved"}}'), "VMs"),),
             Unit.NUMBER,
             width=6,
-            thresholds=ANY_IS_WORTH_A_LOOK,
+            thresholds=WARN_ON_ANY,
         ),
     ),
 )

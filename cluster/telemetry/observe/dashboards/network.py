@@ -8,7 +8,7 @@ from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
-    ANY_IS_WORTH_A_LOOK,
+    WARN_ON_ANY,
     Colour,
     Lines,
     Stat,
@@ -67,7 +67,7 @@ _NUMBERS = PanelRow(
             ),
             Unit.NUMBER,
             width=6,
-            thresholds=ANY_IS_WORTH_A_LOOK,
+            thresholds=WARN_ON_ANY,
             absent="No hosts",
         ),
         Stat(

@@ -217,5 +217,5 @@ class Rules:
                 "broken": rule.broken,
             }
             self._states.put(key, row, states.now_s, patch)
-        # To find broken rules, the VRM looks at all VMs.
+        # To find broken rules, the VRM checks all VMs.
         self._pace.slow_down(len(states.vm_state) / 1000 if rules else 1)

@@ -107,14 +107,14 @@ def _placements(
     while yielded < count:
         hosts.move_to(start)
         next_s = between_s * rng.exponential()
-        look_s = min(step_s, lasts_s) * rng.random()
-        while look_s < lasts_s and yielded < count:
-            while next_s < look_s:
+        sample_s = min(step_s, lasts_s) * rng.random()
+        while sample_s < lasts_s and yielded < count:
+            while next_s < sample_s:
                 hosts.fail(deaths[int(rng.choice(len(deaths), p=often / often.sum()))])
                 next_s += between_s * rng.exponential()
             yield
             yielded += 1
-            look_s += step_s
+            sample_s += step_s
 
 
 class _Effects:

@@ -25,7 +25,7 @@ class Calm:
     async def add_accounts(self, sample: StateSample) -> None:
         """Add none."""
 
-    async def look(self, now_s: float) -> StateSample:
+    async def take_sample(self, now_s: float) -> StateSample:
         hosts = Frame.empty(2)
         vms = np.array([0, 1, 1], np.uint16), np.full(3, VmDisplayState.RUNS, np.uint8)
         seen = Frame(now_s, hosts.host_state, hosts.host_load, *vms, *np.zeros((2, 3), np.uint8))
@@ -44,7 +44,7 @@ def test_the_vms_of_hosts_without_power_are_silent() -> None:
         about = {"hosts": ["a", "b"]}
         picture = LiveState(about, Calm(), lambda: 0.0, without_power=without_power)
         for _ in range(5):
-            await picture.look()
+            await picture.take_sample()
         return [counts[1 + VmDisplayState.SILENT] for counts in picture.history.counts]
 
     assert asyncio.run(silent_vms()) == [0, 2, 0, 3, 0]

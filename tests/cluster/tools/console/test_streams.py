@@ -35,7 +35,7 @@ def feeder() -> Iterator[Feeder]:
 def look(feeder: Feeder, times: int) -> None:
     """Send updates without a regard for slow pages."""
     for _ in range(times):
-        feeder.server.run(feeder.picture.look())
+        feeder.server.run(feeder.picture.take_sample())
 
 
 def wait_for(condition: Callable[[], bool]) -> None:

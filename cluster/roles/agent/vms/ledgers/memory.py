@@ -40,7 +40,7 @@ class LedgerMemory:
     write_by_s: float = math.inf  # when the pending entries are written
     late: int = 0  # writes in a row that exceeded their time limit
     logged: object = None  # status of the last failure since a write succeeded
-    changed: Signal = field(default_factory=Signal)  # set when the writer has to look again
+    changed: Signal = field(default_factory=Signal)  # set when the writer has to check again
     waiters: dict[tuple[str, int], list[asyncio.Future[bool]]] = field(default_factory=dict)
 
     def check_no_error(self) -> None:
