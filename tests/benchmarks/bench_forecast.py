@@ -61,7 +61,7 @@ def simulated(datacenter: Datacenter, hours: int, jobs: int) -> Iterator[Hour]:
     with settled_datacenter(loaded) as settled:
 
         def hour(one: Loaded) -> Hour:
-            run = settled.run(one.experiment, disturbed=True).run
+            run = settled.run(one.experiment, faulted=True).run
             lost_s = {each.name: each.lost_s for each in run.services}
             return Hour(lost_s, len(run.faults), run.aborted or "; ".join(run.violations[:1]))
 

@@ -3,7 +3,7 @@
 The page is the web console as one HTML file, with the state of the datacenter at each second. It is
 made in one of two ways, inside the block of ``run_page``:
 
-- A simulated experiment runs with its faults (``DISTURBED``) and without them (``CONTROL``). Each
+- A simulated experiment runs with its faults (``FAULTED``) and without them (``CONTROL``). Each
   run records its states in a subfolder of ``history_files``; ``read_history_files`` reads them.
 - A live datacenter has a console process, from which ``ask_console`` downloads the page.
 
@@ -23,7 +23,7 @@ from cluster.cli.terminal.short_names import shown_hosts
 from cluster.files.output_files import write_text
 from cluster.live.run.run_state import RunState
 from cluster.tools.chaos.report import write
-from cluster.tools.chaos.simulated.state_history import CONTROL, DISTURBED
+from cluster.tools.chaos.simulated.state_history import CONTROL, FAULTED
 from fusion.chaos.experiment.evidence import Evidence, World
 from fusion.errors import InvalidInput, Refused
 
@@ -49,7 +49,7 @@ class RunPage:
         from cluster.tools.console.single_file import page_of
 
         runs = {}
-        for name in (DISTURBED, CONTROL):
+        for name in (FAULTED, CONTROL):
             if self.history_files and (folder := self.history_files / name).is_dir():
                 try:
                     runs[name] = read(folder)

@@ -160,7 +160,7 @@ class Attempt:
 
         run = settled.run(
             experiment,
-            disturbed=True,
+            faulted=True,
             finished=finished,
             has_epilogue=False,
             shortcuts=course.skips,

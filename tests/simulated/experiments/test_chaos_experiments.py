@@ -148,7 +148,7 @@ def test_whom_a_seed_strikes_is_known_before(seed: int) -> None:
     ).with_seed(seed)
     foreseen = {aim.fault.name: aim.targets for aim in expected_targets(loaded)}
     struck = {
-        fault.name: fault.targets for fault in run_in_new_world(loaded, disturbed=True).run.faults
+        fault.name: fault.targets for fault in run_in_new_world(loaded, faulted=True).run.faults
     }
     assert foreseen.pop("plug") == ()  # the VM's host is determined when the fault begins
     assert struck.pop("plug")
@@ -405,7 +405,7 @@ def test_many_seeds_tell_the_same_as_each_alone() -> None:
     loaded = small(PLUG)
     found = {each.seed: each for each in run_seeds(loaded, (1, 2), 1)}
     assert sorted(found) == [1, 2]
-    control = run_in_new_world(loaded.with_seed(1), disturbed=False).run
+    control = run_in_new_world(loaded.with_seed(1), faulted=False).run
     alone = carry_out(loaded.with_seed(2), control=control)
     assert found[2].digest == alone.digest
     assert found[2].outcomes == alone.run.outcomes
@@ -447,7 +447,7 @@ LONG = ("an-hour-of-random-faults", "a-host-dies-while-others-are-emptied", *WIT
 def test_faults_of_packaged_experiments_with_programs_strike_the_model(name: str) -> None:
     loaded = load(name)
     assert loaded.datacenter.programs is not None
-    run = run_in_new_world(loaded, disturbed=True).run
+    run = run_in_new_world(loaded, faulted=True).run
     assert (run.aborted, run.violations) == ("", ())
     assert run.faults or run.migrations
     assert all(fault.observed and not fault.unhealed for fault in run.faults)
@@ -505,8 +505,8 @@ def test_a_shared_control_is_what_each_would_measure_for_itself() -> None:
     loaded = small(PLUG)
     more = Hypothesis("web-01 runs", Condition("vms_running", Comparison.EQUAL, 1.0, "web-01"))
     asked = replace(loaded.experiment, hypotheses=(ALL_RUN, more))
-    shared = run_in_new_world(replace(loaded, experiment=asked), disturbed=False)
-    alone = run_in_new_world(loaded, disturbed=False)
+    shared = run_in_new_world(replace(loaded, experiment=asked), faulted=False)
+    alone = run_in_new_world(loaded, faulted=False)
     assert shared.digest == alone.digest
     assert shared.run.outcomes.items() >= alone.run.outcomes.items()
     for both, one in zip(shared.run.samples, alone.run.samples, strict=True):

@@ -30,9 +30,9 @@ def file(tmp_path):
 
 
 def assert_like_separate_launches(loaded, evidence):
-    disturbed = run_in_new_world(loaded, disturbed=True)
-    assert (evidence.run, evidence.digest) == (disturbed.run, disturbed.digest)
-    assert evidence.control == run_in_new_world(loaded, disturbed=False).run
+    faulted = run_in_new_world(loaded, faulted=True)
+    assert (evidence.run, evidence.digest) == (faulted.run, faulted.digest)
+    assert evidence.control == run_in_new_world(loaded, faulted=False).run
     assert evidence.verdict.judgement is Judgement.PASS, evidence.verdict.why
     assert not multiprocessing.active_children()
 

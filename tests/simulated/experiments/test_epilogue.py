@@ -150,9 +150,7 @@ def test_the_figures_are_those_of_a_run_without_it(tmp_path):
     runs = []
     for has_epilogue in (True, False):
         with settled_datacenter(loaded) as settled:
-            runs.append(
-                settled.run(loaded.experiment, disturbed=True, has_epilogue=has_epilogue).run
-            )
+            runs.append(settled.run(loaded.experiment, faulted=True, has_epilogue=has_epilogue).run)
     assert runs[0].epilogue_s
     assert [fate.vm for fate in runs[0].late_fates] == ["db"]
     # The account of the shortcuts covers the epilogue too.
@@ -194,7 +192,7 @@ def test_one_of_over_ten_real_minutes_does_not_take_place(tmp_path, real_s, expe
     loaded = load(write_experiment(tmp_path, {}, [fault("host_crash", 9, "h3")], 10, **ALL_RUN))
     with settled_datacenter(loaded) as settled:
         settled._context = replace(settled._context, speed=lambda: (HORIZON_S - 1) / real_s)
-        run = settled.run(loaded.experiment, disturbed=True).run
+        run = settled.run(loaded.experiment, faulted=True).run
     assert judge(loaded.experiment, NO_CONTROL, run).judgement == expected
     assert bool(run.epilogue_s) == (expected == "pass")
 

@@ -47,7 +47,7 @@ def test_who_crashes_is_missed_for_as_long_as_it_boots(
     at_s = round(float(generator(seed, trouble).uniform(8.0, 26.0)), 3)
     crash = f"{{name: crash, kind: guest_crash, at: {at_s}s, targets: v-1}}"
     loaded = following(tmp_path, [*faults, crash], orders).with_seed(seed)
-    run = run_in_new_world(loaded, disturbed=True).run
+    run = run_in_new_world(loaded, faulted=True).run
     verdict = judge(loaded.experiment, NOTHING, run)
     struck = next(fault for fault in run.faults if fault.name == "crash")
     (client,) = (client for client in run.clients if client.vm == "v-1")
@@ -89,7 +89,7 @@ def test_a_burst_lasts_its_time_wherever_its_vm_runs(
                 await world.clock.sleep(0.25)
 
         world.spawn(look())
-        run = ready.run(loaded.experiment, disturbed=True).run
+        run = ready.run(loaded.experiment, faulted=True).run
     struck = next(fault for fault in run.faults if fault.name == "burst")
     began_s, ended_s = run.began_s + struck.began_s, run.began_s + struck.ended_s
     assert struck.ended_s - struck.began_s == pytest.approx(lasts_s, abs=0.5)

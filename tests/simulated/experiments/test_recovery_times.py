@@ -190,7 +190,7 @@ def test_a_gap_in_the_record_leaves_its_time_unmeasured(tmp_path, host, until_s,
     )
     with settled_datacenter(loaded) as settled:
         settled.world.guests.record.add(RecordGap(0.0, until_s, "a machine is lost"))
-        run = settled.run(loaded.experiment, disturbed=True).run
+        run = settled.run(loaded.experiment, faulted=True).run
     findings = judge(loaded.experiment, NO_CONTROL, run).findings
     assert {each.judgement for each in findings} == {expected}
 

@@ -38,7 +38,7 @@ SPARE_HOST_DIES = fault("host_crash", 10, "h3")
 
 
 def run_of(file, *, is_exact):
-    return run_in_new_world(replace(load(file), is_exact=is_exact), disturbed=True).run
+    return run_in_new_world(replace(load(file), is_exact=is_exact), faulted=True).run
 
 
 def test_a_fault_of_a_day_is_measured_only_around_its_ends(tmp_path):

@@ -32,7 +32,7 @@ def test_vms_that_the_vrm_alone_does_not_see_are_not_taken_for_stopped(
 ) -> None:
     cut = "{kind: partition, at: 5s, lasts: 20s, targets: {host_of: v-1}, peers: vrm}"
     loaded = following(tmp_path, [cut], clients=clients)
-    run = run_in_new_world(loaded, disturbed=True).run
+    run = run_in_new_world(loaded, faulted=True).run
     assert "isolated" in {span.state for span in run.states}
     shares = [look.values.get("vms_running_share") for look in run.samples]
     assert set(shares) == {1.0}

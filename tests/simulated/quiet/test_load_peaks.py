@@ -23,7 +23,7 @@ WITH_ERRORS = ("scheduler", "disk load", "checkpoints")
 
 def run_of(folder, datacenter, *, is_exact=False, duration=DURATION_S):
     file = write_experiment(folder, datacenter, [SPARE_HOST_DIES], duration)
-    return run_in_new_world(replace(load(file), is_exact=is_exact), disturbed=True).run
+    return run_in_new_world(replace(load(file), is_exact=is_exact), faulted=True).run
 
 
 @pytest.mark.parametrize("path", PATHS)

@@ -46,7 +46,7 @@ def run(tmp_path_factory):
     folder = tmp_path_factory.mktemp("over-traffic")
     (folder / "paris.yaml").write_text(DATACENTER)
     (folder / "x.yaml").write_text(EXPERIMENT)
-    return run_in_new_world(load(str(folder / "x.yaml")), disturbed=True).run
+    return run_in_new_world(load(str(folder / "x.yaml")), faulted=True).run
 
 
 def test_the_report_keeps_the_outage_before_the_loss(run):

@@ -31,8 +31,8 @@ def test_a_recorded_run_has_the_digest_of_one_that_is_not(
 
 def test_an_experiment_with_pictures_is_the_same(tmp_path: Path) -> None:
     loaded = load_experiment("one-host-of-eight-dies")
-    with_pictures = run_in_new_world(loaded, disturbed=True, history_file=tmp_path / "album")
-    assert with_pictures.digest == run_in_new_world(loaded, disturbed=True).digest
+    with_pictures = run_in_new_world(loaded, faulted=True, history_file=tmp_path / "album")
+    assert with_pictures.digest == run_in_new_world(loaded, faulted=True).digest
     found = read(tmp_path / "album").document
     assert any(row[2] for row in found["counts"])  # VMs were silent
     assert [fault["kind"] for fault in found["tables"]["faults"].values()] == ["host_crash"]

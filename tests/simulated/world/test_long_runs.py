@@ -56,9 +56,9 @@ def test_an_experiment_has_all_its_records(tmp_path: Path, monkeypatch: pytest.M
         for host, at_s in (("h1", 2), ("h2", 30))
     ]
     loaded = following(tmp_path, crashes, clients=False)
-    whole = run_in_new_world(loaded, disturbed=True).run
+    whole = run_in_new_world(loaded, faulted=True).run
     keep_few_records(monkeypatch, 1)
-    found = run_in_new_world(loaded, disturbed=True).run
+    found = run_in_new_world(loaded, faulted=True).run
     assert len(found.recoveries) == len(whole.recoveries) > 1
     assert len(found.events) == len(whole.events)
     assert found.outcomes == pytest.approx(whole.outcomes, abs=0.01)

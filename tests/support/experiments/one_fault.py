@@ -85,6 +85,6 @@ def recorded_under(kind: FaultKind, folder: Path) -> Run:
     for name, content in _files(kind).items():
         (folder / name).write_text(json.dumps(content), "utf-8")
     loaded = load(str(folder / "experiment.yaml"))
-    run = run_in_new_world(loaded, disturbed=True, history_file=folder / "run").run
+    run = run_in_new_world(loaded, faulted=True, history_file=folder / "run").run
     assert not run.aborted
     return run

@@ -89,7 +89,7 @@ def _experiment(path: Path, host: str, question: Question) -> Lost:
     tree = {"question": "Well?", "datacenter": path.name, "settle": 2, "duration": question.end_s}
     file = path.with_name("experiment.yaml")
     file.write_text(json.dumps(tree | {"faults": [fault]}), "utf-8")
-    run = run_in_new_world(load(str(file)), disturbed=True).run
+    run = run_in_new_world(load(str(file)), faulted=True).run
     assert not run.aborted, run.aborted
     down = {it.name for it in run.services if it.outages and it.outages[-1].to_s >= run.lasted_s}
     return {it.name: math.inf if it.name in down else it.lost_s for it in run.services}

@@ -49,7 +49,7 @@ def run_experiment(
         with sampled(settled.world, [_Observer(inspector)], first_tick=1):
             # Views are compared at the end of the duration. Longer runs check the epilogue.
             completed = settled.run(
-                loaded.experiment, disturbed=True, history_file=folder / "run", has_epilogue=False
+                loaded.experiment, faulted=True, history_file=folder / "run", has_epilogue=False
             )
         run = completed.run
         findings.expect(

@@ -149,24 +149,24 @@ async def carry_out(
             if not loaded.experiment.has_faults:
                 control = NO_CONTROL
             if control is None:
-                control = await _run_once(loaded, context, run, clock, foreign, disturbed=False)
+                control = await _run_once(loaded, context, run, clock, foreign, faulted=False)
                 # The datacenter settled before the control; only the effects of the control must
                 # have ended.
                 then = _settled(loaded)
-            disturbed = control
+            faulted = control
             if control.foreign_faults:
-                disturbed = _LEFT_OUT
+                faulted = _LEFT_OUT
             elif not (control.aborted or only_control):
-                disturbed = await _run_once(then, context, run, clock, foreign, disturbed=True)
+                faulted = await _run_once(then, context, run, clock, foreign, faulted=True)
                 heartbeat_s = loaded.datacenter.heartbeat_interval_s
-                late = late_faults_in(disturbed, injector.delays, heartbeat_s)
-                disturbed = await _with_alerts(disturbed, run)
-                disturbed = replace(disturbed, stalls=(*disturbed.stalls, *late))
-                if clock.watch is not None and not disturbed.stalls:
-                    verdict = judge(loaded.experiment, control, disturbed)
+                late = late_faults_in(faulted, injector.delays, heartbeat_s)
+                faulted = await _with_alerts(faulted, run)
+                faulted = replace(faulted, stalls=(*faulted.stalls, *late))
+                if clock.watch is not None and not faulted.stalls:
+                    verdict = judge(loaded.experiment, control, faulted)
                     delays = await delays_of_processes(run)
-                    causes = delays_behind(verdict, disturbed, delays, heartbeat_s)
-                    disturbed = replace(disturbed, stalls=tuple(causes))
+                    causes = delays_behind(verdict, faulted, delays, heartbeat_s)
+                    faulted = replace(faulted, stalls=tuple(causes))
     finally:
         membership.close()
         await network.close()
@@ -176,9 +176,9 @@ async def carry_out(
         world=World.LIVE,
         seed=experiment.seed,
         control=control,
-        run=disturbed,
-        verdict=judge(experiment, control, disturbed, is_interrupted=interrupted()),
-        blast=blast_radius(loaded, disturbed),
+        run=faulted,
+        verdict=judge(experiment, control, faulted, is_interrupted=interrupted()),
+        blast=blast_radius(loaded, faulted),
         command=_command_to_repeat(loaded, run, clock),
         versions=provenance.library_versions(),
     )
@@ -247,7 +247,7 @@ async def _run_once(
     clock: LiveClock,
     foreign: ForeignFaults,
     *,
-    disturbed: bool,
+    faulted: bool,
 ) -> Run:
     """Run the time of an experiment once, unless it has met ``foreign`` faults already."""
     began_s = clock.now()
@@ -256,7 +256,7 @@ async def _run_once(
         if await foreign.met(began_s):
             run = _LEFT_OUT
         else:
-            run = await _measure_and_check(loaded, context, state, clock, disturbed=disturbed)
+            run = await _measure_and_check(loaded, context, state, clock, faulted=faulted)
         zero_s = run.began_s if run.samples else began_s
         return replace(run, began_s=zero_s, foreign_faults=await foreign.met(zero_s))
     except FusionError as problem:
@@ -265,14 +265,14 @@ async def _run_once(
 
 
 async def _measure_and_check(
-    loaded: Loaded, context: RunContext, state: RunState, clock: LiveClock, *, disturbed: bool
+    loaded: Loaded, context: RunContext, state: RunState, clock: LiveClock, *, faulted: bool
 ) -> Run:
     """Return the evidence of one run, which also has its failures and violations."""
     try:
         await settle(loaded.experiment, context)
         await wait_for_random_phase(loaded.experiment, context)
         before_s = status_of(clock).waited_s
-        run = await measure(loaded.experiment, context, disturbed=disturbed)
+        run = await measure(loaded.experiment, context, faulted=faulted)
         run = await _with_waits(run, before_s, state, clock, context.datacenter)
         found = await violations_of_sites(context.datacenter, context.network, context.clock)
     except FusionError as problem:

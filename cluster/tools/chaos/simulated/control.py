@@ -126,7 +126,7 @@ class _ControlMeasurement:
     def _measure(self, datacenter: SettledDatacenter) -> Run:
         datacenter.set_callbacks(self._note_progress, self._is_interrupted)
         experiment = self.loaded.experiment
-        return datacenter.run(experiment, disturbed=False, history_file=self.history_file).run
+        return datacenter.run(experiment, faulted=False, history_file=self.history_file).run
 
     def _note_progress(self, progress: ExperimentProgress) -> None:
         if progress.phase == CONTROL_PHASE:

@@ -39,7 +39,7 @@ class Repetition:
         """Run it again from its launch on, and return its digest."""
         loaded = self.loaded
         with settled_datacenter(loaded, observers=observers, interrupted=interrupted) as settled:
-            digest = settled.run(loaded.experiment, disturbed=True).digest
+            digest = settled.run(loaded.experiment, faulted=True).digest
             # The last sample in the middle of a tick may be before the end, or before a last skip.
             with reading():
                 for observer in observers:

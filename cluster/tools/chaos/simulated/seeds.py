@@ -103,10 +103,10 @@ def _control(
     if not loaded.experiment.has_faults:
         return NO_CONTROL
     if datacenter is None:
-        return run_in_new_world(loaded, disturbed=False, interrupted=interrupted).run
+        return run_in_new_world(loaded, faulted=False, interrupted=interrupted).run
     with closing(ControlProcess(loaded, datacenter)) as process:
         first = CompletedRun(process.wait(ignore_progress, interrupted), "")
-    return without_close_calls(loaded, first, disturbed=False, interrupted=interrupted).run
+    return without_close_calls(loaded, first, faulted=False, interrupted=interrupted).run
 
 
 @contextmanager
@@ -153,9 +153,9 @@ class _SeedRunner:
         datacenter, self._datacenter = self._datacenter, None
         history_file = folder and folder / f"seed-{loaded.experiment.seed}"
         if datacenter is None:
-            return run_in_new_world(loaded, disturbed=True, history_file=history_file)
-        first = datacenter.run(loaded.experiment, disturbed=True, history_file=history_file)
-        return without_close_calls(loaded, first, disturbed=True, history_file=history_file)
+            return run_in_new_world(loaded, faulted=True, history_file=history_file)
+        first = datacenter.run(loaded.experiment, faulted=True, history_file=history_file)
+        return without_close_calls(loaded, first, faulted=True, history_file=history_file)
 
 
 def _lost(seed: int, failure: RunFailure) -> SeedOutcome:

@@ -187,7 +187,7 @@ class SettledDatacenter:
         self,
         experiment: Experiment,
         *,
-        disturbed: bool,
+        faulted: bool,
         history_file: Path | None = None,
         repaired: Callable[[Sequence[Measurement]], bool] = as_planned,
         finished: Callable[[Sequence[Measurement]], bool] = as_planned,
@@ -215,9 +215,9 @@ class SettledDatacenter:
         run = self._failed
         if run is None:
             with state_history.taken(
-                self._world, experiment, history_file, disturbed=disturbed, part=self._estate.part
+                self._world, experiment, history_file, faulted=faulted, part=self._estate.part
             ):
-                run = self._try(lambda: self._run(experiment, disturbed))
+                run = self._try(lambda: self._run(experiment, faulted))
         found = self._found
         texts = tuple(f"'{each.invariant}' at {each.at_s:.3f} s: {each.text}" for each in found)
         outcomes = {**run.outcomes, "violations": float(len(found))}
@@ -236,10 +236,10 @@ class SettledDatacenter:
             failure = failure_of(error, self._world.loop.now_s)
             return Run((), {}, aborted=f"The simulation failed: {failure.text}.")
 
-    def _run(self, experiment: Experiment, disturbed: bool) -> Run:
+    def _run(self, experiment: Experiment, faulted: bool) -> Run:
         is_part, array_loads = bool(self._estate.part.left_out), ArrayLoads()
         with sampled(self._world, [array_loads] if is_part else (), first_tick=1):
-            run = self._world.run(self._measure(experiment, disturbed))
+            run = self._world.run(self._measure(experiment, faulted))
         if is_part:
             estate = replace(self._estate, experiment=experiment)
             run = as_run_of_estate(run, estate, array_loads.peaks)
@@ -247,9 +247,9 @@ class SettledDatacenter:
         self._watch.finish(_faults_ended_s(run, self._world))
         return run
 
-    async def _measure(self, experiment: Experiment, disturbed: bool) -> Run:
+    async def _measure(self, experiment: Experiment, faulted: bool) -> Run:
         await wait_for_random_phase(experiment, self._context)
-        return await measure(experiment, self._context, disturbed=disturbed)
+        return await measure(experiment, self._context, faulted=faulted)
 
 
 def _faults_ended_s(run: Run, world: SimulatedWorld) -> float:

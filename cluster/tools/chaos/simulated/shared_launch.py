@@ -48,7 +48,7 @@ class SharedLaunch:
     def run(self, loaded: Loaded) -> Run:
         """Return the run of ``loaded`` with its faults. Raises ``FusionError``."""
         if not (can_copy() and can_share_launch(loaded)):
-            return run_in_new_world(loaded, disturbed=True, watcher=self._watcher).run
+            return run_in_new_world(loaded, faulted=True, watcher=self._watcher).run
         work = partial(self._run_in_copy, self._settled_for(loaded))
         workers = Workers(loaded.with_seed, work, jobs=1, copies=True)
         try:
@@ -79,9 +79,9 @@ class SharedLaunch:
 
     def _run_in_copy(self, datacenter: SettledDatacenter, loaded: Loaded) -> Run | str:
         """Return the run, or the reason why its exact repetition was refused."""
-        first = datacenter.run(loaded.experiment, disturbed=True)
+        first = datacenter.run(loaded.experiment, faulted=True)
         try:
-            return without_close_calls(loaded, first, disturbed=True, watcher=self._watcher).run
+            return without_close_calls(loaded, first, faulted=True, watcher=self._watcher).run
         except FusionError as problem:
             return str(problem)
 

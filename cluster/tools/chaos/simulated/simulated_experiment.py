@@ -26,7 +26,7 @@ from cluster.tools.chaos.simulated.settled_datacenter import (
     Watcher,
     settled_datacenter,
 )
-from cluster.tools.chaos.simulated.state_history import CONTROL, DISTURBED
+from cluster.tools.chaos.simulated.state_history import CONTROL, FAULTED
 from fusion.chaos.experiment.caveats import with_caveats
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, Run, World
 from fusion.chaos.experiment.verdict import judge
@@ -56,23 +56,23 @@ def carry_out(
         history_files=history_files,
     )
     loaded = in_part(loaded)
-    control, disturbed = run_both(loaded)
-    why = disturbed.run.why_spread or control.why_spread
+    control, faulted = run_both(loaded)
+    why = faulted.run.why_spread or control.why_spread
     if why and interrupted():
         aborted = f"The run was interrupted, so effects on other clusters are missing: {why}."
-        disturbed = replace(disturbed, run=replace(disturbed.run, aborted=aborted))
+        faulted = replace(faulted, run=replace(faulted.run, aborted=aborted))
     elif why:
         loaded = in_whole(loaded, why)
-        control, disturbed = run_both(loaded)
+        control, faulted = run_both(loaded)
     experiment, seed = loaded.experiment, loaded.experiment.seed
     evidence = Evidence(
         experiment=experiment,
         world=World.SIMULATED,
         seed=seed,
         control=control,
-        run=disturbed.run,
-        verdict=judge(experiment, control, disturbed.run),
-        blast=blast_radius(loaded, disturbed.run),
+        run=faulted.run,
+        verdict=judge(experiment, control, faulted.run),
+        blast=blast_radius(loaded, faulted.run),
         command=shell.join(
             [
                 *("fusion", "chaos", "run", loaded.source, *loaded.options),
@@ -80,7 +80,7 @@ def carry_out(
             ]
         ),
         versions=provenance.library_versions(),
-        digest=disturbed.digest,
+        digest=faulted.digest,
         part=loaded.part,
     )
     return with_caveats(evidence, loaded.datacenter)
@@ -95,11 +95,11 @@ def _run_both(
 ) -> tuple[Run, CompletedRun]:
     """Return the control, which is measured unless given, and the run with faults."""
     control_file = history_files and history_files / CONTROL
-    disturbed_file = history_files and history_files / DISTURBED
+    faulted_file = history_files and history_files / FAULTED
     if control is None and not can_share_launch(loaded):
         first = run_in_new_world(
             loaded,
-            disturbed=False,
+            faulted=False,
             watcher=watcher,
             interrupted=interrupted,
             history_file=control_file,
@@ -110,14 +110,14 @@ def _run_both(
 
     with settled_datacenter(loaded, watcher=watcher, interrupted=interrupted) as datacenter:
         run_with_faults = partial(
-            datacenter.run, loaded.experiment, disturbed=True, history_file=disturbed_file
+            datacenter.run, loaded.experiment, faulted=True, history_file=faulted_file
         )
         if control is not None:
-            disturbed = run_with_faults()
+            faulted = run_with_faults()
         else:
             with closing(ControlProcess(loaded, datacenter, control_file)) as process:
-                disturbed = run_with_faults()
-                samples = disturbed.run.samples
+                faulted = run_with_faults()
+                samples = faulted.run.samples
                 try:
                     control = process.wait(
                         watcher, interrupted, samples[-1].at_s if samples else 0.0
@@ -127,17 +127,17 @@ def _run_both(
                     nothing = Run((), {}, aborted=f"The experiment could not be run: {error}.")
                     return nothing, CompletedRun(nothing, "")
     decided = partial(without_close_calls, loaded, watcher=watcher, interrupted=interrupted)
-    control = decided(CompletedRun(control, ""), disturbed=False, history_file=control_file).run
-    disturbed = decided(disturbed, disturbed=True, history_file=disturbed_file)
-    if interrupted() and control.aborted and not disturbed.run.aborted:
-        disturbed = replace(disturbed, run=replace(disturbed.run, aborted=control.aborted))
-    return control, disturbed
+    control = decided(CompletedRun(control, ""), faulted=False, history_file=control_file).run
+    faulted = decided(faulted, faulted=True, history_file=faulted_file)
+    if interrupted() and control.aborted and not faulted.run.aborted:
+        faulted = replace(faulted, run=replace(faulted.run, aborted=control.aborted))
+    return control, faulted
 
 
 def run_in_new_world(
     loaded: Loaded,
     *,
-    disturbed: bool,
+    faulted: bool,
     watcher: Watcher = ignore_progress,
     interrupted: Callable[[], bool] = never_interrupted,
     history_file: Path | None = None,
@@ -148,11 +148,11 @@ def run_in_new_world(
     Raises ``Refused`` if a fault is impossible in the simulated world.
     """
     with settled_datacenter(loaded, watcher=watcher, interrupted=interrupted) as datacenter:
-        first = datacenter.run(loaded.experiment, disturbed=disturbed, history_file=history_file)
+        first = datacenter.run(loaded.experiment, faulted=faulted, history_file=history_file)
     return without_close_calls(
         loaded,
         first,
-        disturbed=disturbed,
+        faulted=faulted,
         watcher=watcher,
         interrupted=interrupted,
         history_file=history_file,
@@ -163,7 +163,7 @@ def without_close_calls(
     loaded: Loaded,
     first: CompletedRun,
     *,
-    disturbed: bool,
+    faulted: bool,
     watcher: Watcher = ignore_progress,
     interrupted: Callable[[], bool] = never_interrupted,
     history_file: Path | None = None,
@@ -176,7 +176,7 @@ def without_close_calls(
         return first
     exact = run_in_new_world(
         replace(loaded, is_exact=True),
-        disturbed=disturbed,
+        faulted=faulted,
         watcher=watcher,
         interrupted=interrupted,
         history_file=history_file,

@@ -16,7 +16,7 @@ from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.spec import Experiment
 
 #: Names of folders, and what the page says about each.
-DISTURBED, CONTROL = "experiment", "control"
+FAULTED, CONTROL = "experiment", "control"
 _VARIANTS = {True: "with its faults", False: "without them"}
 
 
@@ -26,7 +26,7 @@ def taken(
     experiment: Experiment,
     folder: Path | None,
     *,
-    disturbed: bool,
+    faulted: bool,
     part: EstatePart = WHOLE,
 ) -> Iterator[None]:
     """Record the state history of ``world`` during the block, and write it to ``folder``.
@@ -38,7 +38,7 @@ def taken(
         return
     request = RunRequest(world.datacenter, experiment.duration_s)
     what = f"{experiment.name} ({only_in(part)})" if part.left_out else experiment.name
-    facts = {"what": what, "variant": _VARIANTS[disturbed]}
+    facts = {"what": what, "variant": _VARIANTS[faulted]}
     with ExitStack() as stack:
         try:
             folder.mkdir(parents=True, exist_ok=True)

@@ -223,7 +223,7 @@ class Trial:
         )
         record = settled.run(
             experiment,
-            disturbed=True,
+            faulted=True,
             has_epilogue=False,
             finished=monitor.is_finished,
             repaired=monitor.is_repair_due,

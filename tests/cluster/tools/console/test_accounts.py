@@ -34,7 +34,7 @@ def tables_of(dc, folder):
 def compare_with_experiment(folder, file, faults, duration_s):
     conditions = ["violations == 0"]
     loaded = load(write_experiment(folder, file, faults, duration_s, expectations=conditions))
-    run = run_in_new_world(loaded, disturbed=True, history_file=folder / "run").run
+    run = run_in_new_world(loaded, faulted=True, history_file=folder / "run").run
     rows = read(folder / "run").document["tables"]["accounts"].values()
     shown = of_rows(rows, run.began_s + run.lasted_s)
     assert shown == pytest.approx(of_json(map(account_to_json, run.accounts)), abs=0.05)

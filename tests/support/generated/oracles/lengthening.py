@@ -83,7 +83,7 @@ def _load(folder: Path, fault: dict[str, Any], duration_s: float, conditions: li
 
 def _run(loaded: Loaded, findings: Findings) -> tuple[Finding, ...]:
     with settled_datacenter(loaded) as settled:
-        run = settled.run(loaded.experiment, disturbed=True).run
+        run = settled.run(loaded.experiment, faulted=True).run
     findings.expect("run", not (run.aborted or run.violations), f"{run.aborted}{run.violations}")
     return judge(loaded.experiment, NO_CONTROL, run).findings
 

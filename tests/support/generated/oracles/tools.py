@@ -41,14 +41,14 @@ def check_shortcuts(loaded: Loaded, findings: Findings) -> None:
     )
     loaded = replace(loaded, experiment=experiment)
     findings.reached.add("experiment")
-    short = run_in_new_world(replace(loaded, is_exact=False), disturbed=True).run
+    short = run_in_new_world(replace(loaded, is_exact=False), faulted=True).run
     findings.expect(
         "run", not (short.aborted or short.violations), f"{short.aborted}{short.violations}"
     )
     if short.left_out is None or not (short.left_out.skips or short.left_out.spared_requests):
         findings.refused["shortcuts.figures"] = short.why_repeated or "none was possible"
         return
-    exact = run_in_new_world(loaded, disturbed=True).run
+    exact = run_in_new_world(loaded, faulted=True).run
     wanted, found = (judge(experiment, NO_CONTROL, run) for run in (exact, short))
     message = f"{found.why} But without shortcuts: {wanted.why}"
     findings.expect("shortcuts.verdict", found.judgement is wanted.judgement, message)

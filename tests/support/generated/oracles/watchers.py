@@ -30,7 +30,7 @@ def check_watchers(plan: Plan, findings: Findings, folder: Path) -> None:
         loaded = loaded_experiment(replace(plan, file=each, script=script), findings, folder)
         if loaded is None:
             return
-        runs.append(run_in_new_world(loaded, disturbed=True).run)
+        runs.append(run_in_new_world(loaded, faulted=True).run)
     findings.reached.add("experiment")
     unwatched, watched = map(_outages, runs)
     exempt = {vm.spec.name for vm in loaded.datacenter.vms if _follows_its_users(vm.spec)}
