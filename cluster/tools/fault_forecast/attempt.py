@@ -13,8 +13,8 @@ from cluster.simulated.chaos.guests import impose_fault
 from cluster.simulated.runs.skip_conditions import NON_PERIODIC_MODES
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.file import Loaded
-from cluster.tools.chaos.simulated.calm_watch import NEVER_S
 from cluster.tools.chaos.simulated.settled_datacenter import SettledDatacenter, settled_datacenter
+from cluster.tools.chaos.simulated.stability_watch import NEVER_S
 from cluster.tools.chaos.simulated.unplanned import without_plans
 from cluster.tools.fault_forecast.accounts import accounts_of
 from cluster.tools.fault_forecast.course import CHANCE_S, SAMPLE_EVERY_S, FaultCourse

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from cluster.simulated.world.world import SimulatedWorld
-from cluster.tools.chaos.simulated.calm_watch import GUARD_S, HORIZON_S, CalmWatch
+from cluster.tools.chaos.simulated.stability_watch import GUARD_S, HORIZON_S, StabilityWatch
 from cluster.tools.chaos.simulated.time_skips import ExtrapolatingSkips, acting_by_chance
 from fusion.chaos.experiment.evidence import Measurement
 from fusion.chaos.experiment.recovery import all_answered
@@ -54,7 +54,7 @@ class FaultInstants:
 
 
 class FaultCourse:
-    """Leads a run through a fault from ``began_s`` to ``healed_s``, and on until it is calm.
+    """Leads a run through a fault from ``began_s`` to ``healed_s``, and on until it is stable.
 
     Earlier faults end by themselves until ``others_end_s``.
     """
@@ -67,7 +67,7 @@ class FaultCourse:
         self.skips = ExtrapolatingSkips(world, SAMPLE_EVERY_S)
         self._others_end_s = others_end_s
         self._world = world
-        self._watch = CalmWatch(world, self.skips)
+        self._watch = StabilityWatch(world, self.skips)
         self._rest_s = 0.0
         self._sample_s = 0.0
 
@@ -86,16 +86,16 @@ class FaultCourse:
         has_begun = now_s > self.began_s + SAMPLE_EVERY_S
         is_harmed = has_begun and not _is_all_up(samples)
         self._watch.guard_s = _CHANCE_GUARD_S if acting_by_chance(self._world) else GUARD_S
-        is_calm = self._watch.is_calm(awaits_plans=is_harmed, awaits_late_effects=is_harmed)
+        is_stable = self._watch.is_stable(awaits_plans=is_harmed, awaits_late_effects=is_harmed)
         if has_begun and self._has_sampled_chance():
             return True
         awaits_healing = now_s <= self.healed_s + SAMPLE_EVERY_S < math.inf
         awaits_others = is_harmed and now_s <= self._others_end_s + SAMPLE_EVERY_S
-        if is_calm and (not has_begun or awaits_healing or awaits_others):
+        if is_stable and (not has_begun or awaits_healing or awaits_others):
             self.skips.until_s = math.inf  # the timetable ends the skip
             return bool(self.unfinished)
         is_left_to_chance = math.isinf(self.healed_s) and bool(acting_by_chance(self._world))
-        return (is_calm and not is_left_to_chance) or bool(self.unfinished)
+        return (is_stable and not is_left_to_chance) or bool(self.unfinished)
 
     def instants(self, ended_s: float) -> FaultInstants:
         is_final = not (self.unfinished or self._rest_s)

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from fusion.chaos.experiment.evidence import Measurement
 
 #: Number of measurements for which nothing may happen.
-CALM_SAMPLES = 3
+STABLE_SAMPLES = 3
 
 _SHARES = "answered_share", "traffic_answered_share"
 
@@ -16,9 +16,9 @@ def all_answered(samples: Sequence[Measurement], since_s: float) -> bool:
     """Return whether no request of clients and VMs failed in the last measurements, all of them
     after ``since_s``.
     """
-    last = samples[-CALM_SAMPLES:]
+    last = samples[-STABLE_SAMPLES:]
     return (
-        len(last) == CALM_SAMPLES
+        len(last) == STABLE_SAMPLES
         and last[0].at_s >= since_s
         and all(sample.values.get(name, 1.0) == 1.0 for sample in last for name in _SHARES)
     )

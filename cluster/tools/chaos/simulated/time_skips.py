@@ -56,7 +56,7 @@ class TimeSkips:
         self._sample_every_s = sample_every_s
 
     def observe(self, world: SimulatedWorld) -> None:
-        """Follow the changes before the run, so that the time since the last one counts as calm."""
+        """Follow the changes before the run, so that the time since the last one counts as stable."""
         self.quiet.follow_changes()
 
     def begin(self, faults: Sequence[PlannedFault]) -> None:
@@ -126,9 +126,9 @@ class TimeSkips:
 
 
 class ExtrapolatingSkips(TimeSkips):
-    """Also skips calm time that would not repeat itself exactly, as if it did.
+    """Also skips stable time that would not repeat itself exactly, as if it did.
 
-    A fault that acts by chance is an exception: one calm period says nothing about the next.
+    A fault that acts by chance is an exception: one stable period says nothing about the next.
     """
 
     def __init__(self, world: SimulatedWorld, sample_every_s: float) -> None:

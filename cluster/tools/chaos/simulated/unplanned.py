@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from cluster.tools.chaos.simulated.calm_watch import NEVER_S
+from cluster.tools.chaos.simulated.stability_watch import NEVER_S
 from fusion.policy.hibernation_plan import NO_PLAN
 from fusion.policy.site_groups import LONGEST_S as RAREST_COPIES_S
 from fusion.spec import Datacenter, PlannedVm

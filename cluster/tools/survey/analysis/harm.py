@@ -72,8 +72,8 @@ class Case:
     #: Usual time of all restarts. Harms are converted to failures that last so long, so that they
     #: can be compared.
     restart_s: float = field(compare=False)
-    #: Time from the last failure to the repair, which a trial makes once the world is calm. Before
-    #: the trial it is 0, and ``restart_s`` counts instead.
+    #: Time from the last failure to the repair, which a trial makes once the world is stable.
+    #: Before the trial it is 0, and ``restart_s`` counts instead.
     lasted_s: float = field(default=0.0, compare=False)
     #: Time for which a trial went on after the repair. It counts if it exceeds ``restart_s``.
     watched_s: float = field(default=0.0, compare=False)

@@ -1,7 +1,7 @@
 """Results of the longer runs of a trial, which go on through all late effects of its case.
 
-A trial is repaired as soon as the world is calm, and ends soon afterwards. The rebuild of a pool or
-a disk timeout may come hours later.
+A trial is repaired as soon as the world is stable, and ends soon afterwards. The rebuild of a pool
+or a disk timeout may come hours later.
 """
 
 from __future__ import annotations

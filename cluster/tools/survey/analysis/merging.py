@@ -67,7 +67,7 @@ def merged(
 
 
 def _as_tried(case: Case, cells: Sequence[CellResult], observed_s: float) -> Case:
-    """Return ``case`` with the times that it has if the repair waits for all cells to be calm."""
+    """Return ``case`` with the times that it has if the repair waits for all cells to be stable."""
     tried = [(result.case, delay_s) for result, delay_s in cells]
     if watched_s := max((own.watched_s for own, _ in tried), default=0.0):
         repair_s = observed_s + STUCK_LEAD_S

@@ -1,7 +1,7 @@
 """The result of a trial as it would be with a later start and a later repair.
 
-Each cell repairs a failure as soon as that cell is calm. In one world, all of them would wait for
-the slowest. A calm cell doesn't change while it waits, so its outages only get longer.
+Each cell repairs a failure as soon as that cell is stable. In one world, all of them would wait for
+the slowest. A stable cell doesn't change while it waits, so its outages only get longer.
 """
 
 from __future__ import annotations

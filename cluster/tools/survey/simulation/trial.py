@@ -16,14 +16,14 @@ starts the failures and takes a measurement every second. Before each of its ste
 
     until the last failure has begun
       |
-    until the world is calm --> end, if everybody is served, or no repair is to be made
+    until the world is stable --> end, if everybody is served, or no repair is to be made
       |
     repair, and some measurements
       |
-    until everybody is served, or the world is calm again --> end
+    until everybody is served, or the world is stable again --> end
 
-The world is *calm* if nothing is under way in it, and everybody is *served* if no request has
-failed in the last measurements. A guard on the time ends a wait for a world that never gets calm.
+The world is *stable* if nothing is under way in it, and everybody is *served* if no request has
+failed in the last measurements. A guard on the time ends a wait for a world that never gets stable.
 """
 
 from __future__ import annotations
@@ -41,8 +41,8 @@ from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import Detail, in_full, never_interrupted
 from cluster.tools.chaos.simulated.array_loads import ArrayLoads
-from cluster.tools.chaos.simulated.calm_watch import GUARD_S, NEVER_S, CalmWatch
 from cluster.tools.chaos.simulated.settled_datacenter import SettledDatacenter, settled_datacenter
+from cluster.tools.chaos.simulated.stability_watch import GUARD_S, NEVER_S, StabilityWatch
 from cluster.tools.chaos.simulated.steady_periods import AWAKE_S, SteadyOutcomes
 from cluster.tools.chaos.simulated.time_skips import ExtrapolatingSkips, TimeSkips
 from cluster.tools.chaos.simulated.unplanned import without_plans, without_rare_requests
@@ -54,7 +54,7 @@ from cluster.tools.survey.simulation.shortcuts import depends_on_order, pinned_v
 from fusion.availability.services.clients import EVERY_S
 from fusion.cells.spread import hits_manager
 from fusion.chaos.experiment.evidence import Measurement, Run
-from fusion.chaos.experiment.recovery import CALM_SAMPLES, all_answered
+from fusion.chaos.experiment.recovery import STABLE_SAMPLES, all_answered
 from fusion.chaos.experiment.shortcut_errors import PROMPT
 from fusion.health.vm_fates.fates import Until, VmFate
 from fusion.policy.availability.restart_plan import Starter, restart_plans
@@ -182,7 +182,7 @@ class Trial:
         return result
 
     def _run_long(self, request: TrialRequest, kind: _RunKind) -> _EndedRun:
-        """Run the case in a new world, without anything that would keep it from getting calm."""
+        """Run the case in a new world, without anything that would keep it from getting stable."""
         datacenter = without_rare_requests(without_plans(self.loaded.datacenter))
         loaded = replace(self.loaded, datacenter=datacenter)
         with ExitStack() as stack:
@@ -274,8 +274,8 @@ class _RunMonitor:
         self._case = case
         self._kind = kind
         self._world = world
-        #: Finds out whether the world is calm. Each such question also moves ``skips.until_s``.
-        self._watch = CalmWatch(world, self.skips)
+        #: Finds out whether the world is stable. Each such question also moves ``skips.until_s``.
+        self._watch = StabilityWatch(world, self.skips)
         self._has_disk_timeouts = any(vm.spec.disk_timeout_s for vm in world.datacenter.vms)
         #: False if all failures are events without a duration.
         self._can_be_repaired = any(it.kind.spec.has_duration for _, it in case.failures)
@@ -305,7 +305,7 @@ class _RunMonitor:
         awaits_last_failure = self._now_s <= self._case.last_s + SAMPLE_EVERY_S
         if awaits_last_failure:
             # The question lets DRS act as it would. The runner ends each skip at the next failure.
-            self._watch.is_calm(awaits_plans=True, awaits_late_effects=False)
+            self._watch.is_stable(awaits_plans=True, awaits_late_effects=False)
             self.skips.until_s = math.inf
             return False
 
@@ -323,7 +323,7 @@ class _RunMonitor:
             self._repair_s = self._now_s + AWAKE_S + SAMPLE_EVERY_S / 2
             return False
 
-        is_around_repair = self._now_s <= self._repair_s + CALM_SAMPLES * SAMPLE_EVERY_S
+        is_around_repair = self._now_s <= self._repair_s + STABLE_SAMPLES * SAMPLE_EVERY_S
         if is_around_repair:
             self.skips.until_s = -math.inf  # nothing is skipped
             return False
@@ -331,9 +331,9 @@ class _RunMonitor:
         # After a power cut, VMs outside services have to show whether they return too.
         if is_served and not self._case.is_power_cut:
             return True
-        is_calm = self._is_calm(is_served, long_run=_RunKind.LONG_AFTER_REPAIR)
-        self.outages_last = is_calm and not is_served
-        return is_calm
+        is_stable = self._is_calm(is_served, long_run=_RunKind.LONG_AFTER_REPAIR)
+        self.outages_last = is_stable and not is_served
+        return is_stable
 
     def is_repair_due(self, samples: Sequence[Measurement]) -> bool:
         return self._now_s >= self._repair_s
@@ -349,13 +349,13 @@ class _RunMonitor:
         """Return how little the next measurement may show without changing the run's course."""
         settles_in_s = self.skips.activity.settled_s - self._world.loop.now_s
         # Services are measured only for readers, and the world is about to be asked about them.
-        is_about_to_settle = 0.0 < settles_in_s < CALM_SAMPLES * SAMPLE_EVERY_S
+        is_about_to_settle = 0.0 < settles_in_s < STABLE_SAMPLES * SAMPLE_EVERY_S
         if self.expects_change() or is_about_to_settle or len(samples) % _FULL_EVERY == 0:
             return Detail.ALL
         awaits_restarts = self._now_s < min(
             self._case.last_s + self._case.restart_s, self._repair_s
         )
-        stays_busy = settles_in_s > (CALM_SAMPLES + 2) * SAMPLE_EVERY_S
+        stays_busy = settles_in_s > (STABLE_SAMPLES + 2) * SAMPLE_EVERY_S
         if awaits_restarts and stays_busy:
             # The next measurement of requests also reads those that this one leaves. So only the
             # one after that can show that everybody is served.
@@ -364,7 +364,7 @@ class _RunMonitor:
         return Detail.REQUESTS
 
     def _is_calm(self, is_served: bool, *, long_run: _RunKind) -> bool:
-        """Return whether the world is calm, or has reached the guard.
+        """Return whether the world is stable, or has reached the guard.
 
         ``long_run`` is the kind of run that waits for late effects in the present phase. Any other
         run only notes that there is one.
@@ -375,13 +375,13 @@ class _RunMonitor:
         # Work that has nothing to do with the failures, such as new VMs, need never end.
         self._watch.guard_s = min(self._waited_s + 2 * self._case.restart_s, GUARD_S)
         awaits_plans = not is_served and self._may_be_helped_by_drs()
-        is_calm = self._watch.is_calm(
+        is_stable = self._watch.is_stable(
             awaits_plans=awaits_plans, awaits_late_effects=awaits_late_effects
         )
-        if is_calm and math.isfinite(self._watch.next_effect_s()):
+        if is_stable and math.isfinite(self._watch.next_effect_s()):
             self.runs_with_late_effects.add(long_run)
         self.unfinished = self._watch.unfinished
-        return is_calm or bool(self.unfinished)
+        return is_stable or bool(self.unfinished)
 
     def _may_be_helped_by_drs(self) -> bool:
         """Return whether a host lacks an uplink, or is so busy that its guests answer too late."""

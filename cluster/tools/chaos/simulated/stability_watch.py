@@ -26,7 +26,7 @@ NEVER_S = 100 * HORIZON_S
 PLANS = 3
 
 
-class CalmWatch:
+class StabilityWatch:
     """Watches ``world`` once for each measurement, and sets how far its ``skips`` may go."""
 
     def __init__(self, world: SimulatedWorld, skips: TimeSkips) -> None:
@@ -57,7 +57,7 @@ class CalmWatch:
         """Time that was simulated exactly since a fault last began or ended."""
         return self.since_change_s - (self._world.loop.skipped_s - self._skipped_before_s)
 
-    def is_calm(self, *, awaits_plans: bool, awaits_late_effects: bool) -> bool:
+    def is_stable(self, *, awaits_plans: bool, awaits_late_effects: bool) -> bool:
         """Return whether nothing is under way; if it ``awaits_late_effects``, nor scheduled.
 
         If it ``awaits_plans``, DRS may yet help, so its next plans count as events in any case.
