@@ -149,7 +149,7 @@ class FigureKey:
         return f"{lowest} to {self.shown(high)}"
 
     def shown_difference(self, value: float) -> str:
-        """Return a difference of two values; that of shares is in points, not in per cent."""
+        """Return a difference of two values; that of shares is in points, not in percent."""
         size = f"{abs(value) * 100:.3g} points" if self.unit == "share" else self.shown(abs(value))
         return size if not value else f"{'+' if value > 0 else '−'}{size}"
 
@@ -244,7 +244,7 @@ def format_period(from_s: float, to_s: float) -> str:
 
 
 def format_share(value: float) -> str:
-    """Return a share in per cent. A value that is not quite 0 or 100 % is never shown as such."""
+    """Return a share in percent. A value that is not quite 0 or 100 % is never shown as such."""
     text = f"{value * 100:.5g}" if value > 0.9 else f"{value * 100:.3g}"
     if value < 1 and text == "100":
         return "> 99.999 %"
@@ -254,7 +254,7 @@ def format_share(value: float) -> str:
 
 
 def _rounded_down(share: float) -> str:
-    """Return an availability in per cent, without a nine that it has not reached."""
+    """Return an availability in percent, without a nine that it has not reached."""
     decimals = 6 if share > 0.9999 else 3
     units = math.floor(round(share * 10 ** (decimals + 2), 6))
     return f"{units / 10**decimals:.9g} %"

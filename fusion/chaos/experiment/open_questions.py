@@ -1,4 +1,4 @@
-"""Experiments without conditions. They have nothing to pass, and tell what happened."""
+"""Experiments without conditions. They have nothing to pass, and report what happened."""
 
 from __future__ import annotations
 

@@ -10,7 +10,7 @@ from fusion.chaos.experiment.spec import Condition
 
 
 def order_outcomes(orders: Sequence[OperatorRequest]) -> dict[str, float]:
-    """Return the longest duration only if all were carried out: a failure can be quick."""
+    """Return the longest duration only if all succeeded: a failure can be quick."""
     times_s = [it.ended_s - it.at_s for it in orders if it.ended_s is not None and not it.problem]
     return {"orders_s": max(times_s)} if orders and len(times_s) == len(orders) else {}
 

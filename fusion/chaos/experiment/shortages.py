@@ -12,7 +12,7 @@ _ALIKE = 0.01
 
 
 class Resource(StrEnum):
-    """Kind of a resource. Those of processors count in MHz, the others in operations a second."""
+    """Kind of a resource. Those of CPUs count in MHz, the others in operations a second."""
 
     HOST_CPU = "host-cpu"
     CPU_LIMIT = "cpu-limit"  # of one VM

@@ -225,7 +225,7 @@ def explain_unapplied(faults: Sequence[ObservedFault]) -> str:
 
 
 def explain_waits(run: Run) -> str:
-    """Return a sentence on how long the time of a live run stood still; empty if it did not."""
+    """Return a sentence on how long the time of a live run was paused; empty if it did not."""
     waits = format_waits(run.waited_s)
     effect = "" if run.programs else "; this doesn't affect the verdict"
     return waits and f"Emulated time waited {waits}{effect}."

@@ -1,4 +1,4 @@
-"""Links of arrays with a standby: those between their nodes and the arbiter, their witness."""
+"""Links of arrays with a standby: those between their nodes and their witness (``arbiter``)."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ class HostEffect(NamedTuple):
     """Effect of a kind of fault.
 
     ``change`` makes it as strong as a number says; 0 ends it. ``shows`` returns whether it is
-    measured. One that is ``lost_with_power`` begins anew when the host is switched on.
+    measured. One that is ``lost_with_power`` starts again when the host is switched on.
     """
 
     change: Callable[[HostControl, str, float], None]

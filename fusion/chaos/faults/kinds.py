@@ -10,9 +10,9 @@ spec classify the kind: the ``FailureMode`` is how the target fails, the ``Fault
 the emulator brings that about, and the ``Extent`` is what else fails with the target.
 
 Derived from the table are the keys of datacenter and experiment files, the checks of ``fusion chaos
-inject``, stored schedules, random faults and the words of the web console. Only code that carries
-out a fault, or creates one, names a kind. All other code asks the ``FaultSpec`` what a fault does,
-so that it also treats a new kind correctly.
+inject``, stored schedules, random faults and the words of the web console. Only code that executes
+a fault, or creates one, names a kind. All other code asks the ``FaultSpec`` what a fault does, so
+that it also treats a new kind correctly.
 
 A new kind therefore needs only a member here, and its effect. Kinds of one mechanism share the code
 for their effect, in simulations (``cluster.simulated.chaos``) and in datacenters of real processes
@@ -58,7 +58,7 @@ class PartyRole(StrEnum):
     GATEWAY = "gateway"  # runs the emulated clients of VMs
     ARBITER = "arbiter"  # address that hosts call to find out whether they are isolated
     DATASTORE = "datastore"
-    UPLINK = "uplink"  # network card that connects a host to a physical switch
+    UPLINK = "uplink"  # NIC that connects a host to a physical switch
     PHYSICAL_SWITCH = "physical_switch"
     VRM_NODE = "vrm_node"  # the active or the standby node of a VRM that has both
     ARRAY_NODE = "array_node"  # the same for an array
@@ -81,7 +81,7 @@ ENDS = (
 class FaultMechanism(StrEnum):
     """Ways in which the emulator carries a fault out, each with the component that applies it.
 
-    An *agent* is the server on a host that carries out the requests of the VRM.
+    An *agent* is the server on a host that executes the requests of the VRM.
     """
 
     PROCESS = "process"  # the injector stops and starts processes; each kind has code of its own
@@ -236,7 +236,7 @@ class FaultSpec:
 
     @property
     def of_links_or_uplinks(self) -> bool:
-        """Whether it affects links, or the network cards and physical switches that carry them."""
+        """Whether it affects links, or the NICs and physical switches that carry them."""
         return self.mechanism in (FaultMechanism.LINK, FaultMechanism.UPLINK)
 
     @property

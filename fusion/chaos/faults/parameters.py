@@ -44,7 +44,7 @@ class Quantity:
 
 
 def _percent(written: object) -> float:
-    """Return per cent. The range of a plain number is checked by the rules of its kind."""
+    """Return percent. The range of a plain number is checked by the rules of its kind."""
     if isinstance(written, int | float) and not isinstance(written, bool):
         return float(written)
     return parse_percent(written)
@@ -245,7 +245,7 @@ class NetworkHog:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StolenCpu:
-    """``percent`` of the processors of a host are not available to its VMs."""
+    """``percent`` of the CPUs of a host are not available to its VMs."""
 
     percent: Annotated[float, PART, "50"]
 

@@ -83,7 +83,7 @@ class FaultPlan:
 
 
 def plan_fields(kind: FaultKind) -> tuple[str, ...]:
-    """Return the fields of ``kind`` in plans, where its parameters stand beside the statistics."""
+    """Return the fields of ``kind`` in plans, where its parameters are next to the statistics."""
     spec = kind.spec
     fields = ["after", *(["lasts"] if spec.takes_duration else [])]
     if spec.of_links:

@@ -1,4 +1,4 @@
-"""Planes that share the network cards of hosts, and fail with them."""
+"""Planes that share the NICs of hosts, and fail with them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from fusion.spec import Datacenter, HostSpec
 
 
 class PlaneCut(NamedTuple):
-    """Links that are cut because the network cards of ``hosts`` have no way to their peers."""
+    """Links that are cut because the NICs of ``hosts`` have no way to their peers."""
 
     hosts: tuple[str, ...]
     cut: LinkCut
@@ -31,7 +31,7 @@ def plane_cuts(
     """Return the links that are cut while the physical network is in ``state``.
 
     ``others`` are the parties that are no hosts. They are connected to all top switches, and so
-    are hosts whose network cards do not carry the plane.
+    are hosts whose NICs do not carry the plane.
     """
     if datacenter.network is None or not (state.shares or state.switches_down):
         return ()
@@ -42,15 +42,15 @@ def plane_cuts(
 
 
 def bonds_of(datacenter: Datacenter, plane: str) -> list[list[Uplink]]:
-    """Return the groups of network cards of one host that replace each other on ``plane``."""
+    """Return the groups of NICs of one host that replace each other on ``plane``."""
     if datacenter.network is None:
         return []
     if plane == SERVICE:
         hosts = (it for it in datacenter.network.wiring.hosts if it.host != GATEWAY)
-        bonds = [[Uplink(host.host, card.nic) for card in host.uplinks] for host in hosts]
+        bonds = [[Uplink(host.host, wired.nic) for wired in host.uplinks] for host in hosts]
     else:
-        bonds = [_cards_of(host, plane) for host in datacenter.hosts]
-    return [cards for cards in bonds if cards]
+        bonds = [_nics_of(host, plane) for host in datacenter.hosts]
+    return [nics for nics in bonds if nics]
 
 
 def hosts_cut_off(datacenter: Datacenter, plane: str, failed: Collection[str]) -> set[str]:
@@ -66,10 +66,10 @@ def hosts_cut_off(datacenter: Datacenter, plane: str, failed: Collection[str]) -
     network = _PhysicalNetwork(wiring, LinkState(shares, switches_down))
     top = set(network.top)
     bonds = bonds_of(datacenter, plane)
-    return {cards[0].host for cards in bonds if top.isdisjoint(network.reached_by(cards))}
+    return {nics[0].host for nics in bonds if top.isdisjoint(network.reached_by(nics))}
 
 
-def _cards_of(host: HostSpec, plane: str) -> list[Uplink]:
+def _nics_of(host: HostSpec, plane: str) -> list[Uplink]:
     return [Uplink(host.name, nic.name) for nic in host.nics if plane in nic.planes]
 
 
@@ -83,26 +83,26 @@ class _PhysicalNetwork:
         for name in state.switches_down:
             self._fabric.set_switch(name, False)
         self._to = {
-            Uplink(host.host, card.nic): card.to
+            Uplink(host.host, wired.nic): wired.to
             for host in (*wiring.cards, *wiring.hosts)
-            for card in host.uplinks
+            for wired in host.uplinks
         }
         #: Parts that the parties reach which the file cannot place.
         self.top = tuple(part for switch in top_switches(wiring) for part in self._part(switch))
 
     def reached(self, host: HostSpec, plane: str) -> _Reached | None:
-        """Return the parts that ``host`` reaches; ``None`` if its cards do not carry the plane."""
-        cards = _cards_of(host, plane)
-        return self.reached_by(cards) if cards else None
+        """Return the parts that ``host`` reaches; ``None`` if its NICs do not carry the plane."""
+        nics = _nics_of(host, plane)
+        return self.reached_by(nics) if nics else None
 
-    def reached_by(self, cards: Sequence[Uplink]) -> _Reached:
-        """Return the parts that any of ``cards`` reaches."""
-        working = [card for card in cards if self._state.shares.get(card, 1.0) > 0]
-        parts = (part for card in working for part in self._part(self._to.get(card)))
+    def reached_by(self, nics: Sequence[Uplink]) -> _Reached:
+        """Return the parts that any of ``nics`` reaches."""
+        working = [nic for nic in nics if self._state.shares.get(nic, 1.0) > 0]
+        parts = (part for nic in working for part in self._part(self._to.get(nic)))
         return tuple(sorted(set(parts)))
 
     def _part(self, switch: str | None) -> _Reached:
-        """Return the part that has ``switch``. A card without one counts as at the top."""
+        """Return the part that has ``switch``. A NIC without one counts as at the top."""
         if switch is None:
             return self.top
         if not self._fabric.works(switch):

@@ -18,7 +18,7 @@ from fusion.spec import Datacenter
 
 
 class Uplink(NamedTuple):
-    """Network card of a host. Faults name it ``cna-01.eth0``."""
+    """NIC of a host. Faults name it ``cna-01.eth0``."""
 
     host: str
     nic: str
@@ -73,9 +73,9 @@ def link_state(
             for uplink in filter(None, map(uplinks.get, fault.targets)):
                 shares[uplink] = min(share, shares.get(uplink, 1.0))
     for connected in (*wiring.cards, *wiring.hosts) if switches_down else ():
-        for card in connected.uplinks:
-            if card.to in switches_down:
-                shares[Uplink(connected.host, card.nic)] = 0.0
+        for wired in connected.uplinks:
+            if wired.to in switches_down:
+                shares[Uplink(connected.host, wired.nic)] = 0.0
     return LinkState(
         {uplink: share for uplink, share in shares.items() if share < 1.0},
         tuple(switches_down),

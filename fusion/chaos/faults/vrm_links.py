@@ -1,4 +1,4 @@
-"""Links of a VRM with a standby: those between its nodes and the arbiter, their witness."""
+"""Links of a VRM with a standby: those between its nodes and their witness (``arbiter``)."""
 
 from __future__ import annotations
 

@@ -104,10 +104,10 @@ class Reachability:
             if fault.kind.spec.of_links and fault.acts_at(self._now_s)
         ]
         of_links = [without_split_pools(fault, datacenter) for fault in of_links]
-        return [*of_links, *self.cuts_of_cards()]
+        return [*of_links, *self.cuts_of_nics()]
 
-    def cuts_of_cards(self) -> list[Fault]:
-        """Return the cuts of the planes whose network cards or physical switches have failed."""
+    def cuts_of_nics(self) -> list[Fault]:
+        """Return the cuts of the planes whose NICs or physical switches have failed."""
         on_own_hosts = self._datacenter.pools_with_witness  # each host has all data of these
         others = (party for party in besides_hosts(self._datacenter) if party not in on_own_hosts)
         return self._cuts_towards(tuple(others))
@@ -118,7 +118,7 @@ class Reachability:
 
     @cached_property
     def uplinks(self) -> LinkState:
-        """The state of the network cards and the physical switches."""
+        """The state of the NICs and the physical switches."""
         network = self._datacenter.network
         with_ages = [
             (fault, self._now_s - fault.at_s)

@@ -22,7 +22,7 @@ def intact_links(fault: Fault, datacenter: Datacenter) -> str:
     """Return a clause on what stays connected, and on what to write; empty for most faults."""
     links = fault.parameters
     if not isinstance(links, LinkFault):
-        return "; ".join(_planes_without_cards(fault, datacenter))
+        return "; ".join(_planes_without_nics(fault, datacenter))
     clauses = (
         *_among_targets(fault, links, datacenter),
         *_within_processes(fault, links, datacenter),
@@ -42,7 +42,7 @@ def further_hosts(fault: Fault, datacenter: Datacenter) -> tuple[str, ...]:
         # The targets of a cut between hosts alone can be the side that is still connected.
         ends = [
             cut.targets
-            for cut in Reachability.predicted(datacenter, [fault]).cuts_of_cards()
+            for cut in Reachability.predicted(datacenter, [fault]).cuts_of_nics()
             if isinstance(cut.parameters, LinkFault) and VRM in cut.parameters.peers
         ]
     else:
@@ -119,8 +119,8 @@ def _to_stretched_arrays(fault: Fault, links: LinkFault, datacenter: Datacenter)
             )
 
 
-def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]:
-    """Yield a clause if a switch fails, or all cards of a host, and some planes use no card."""
+def _planes_without_nics(fault: Fault, datacenter: Datacenter) -> Iterator[str]:
+    """Yield a clause if a switch fails, or all NICs of a host, and some planes use no NIC."""
     shares = Reachability.predicted(datacenter, [fault]).uplinks.shares
     of_switch = fault.kind.spec.targets_only(PartyRole.PHYSICAL_SWITCH)
     if not shares and not of_switch:

@@ -1,7 +1,7 @@
 """Experiment files: reading, checks, and conversion to experiments.
 
 An experiment may run for long and harm a live datacenter, so a file is refused as a whole if any
-part of it cannot be carried out or judged. Start with ``loader``. ``schema`` has the keys,
+part of it cannot be run or judged. Start with ``loader``. ``schema`` has the keys,
 ``expansion`` converts them, and ``checks`` compares the result with the datacenter.
 """
 

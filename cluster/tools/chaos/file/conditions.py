@@ -143,7 +143,7 @@ def _bound(written: str, figure: Figure) -> float:
 
 
 def _share(written: str) -> float:
-    """Return a share of 1; a number above 1 without a unit is in per cent."""
+    """Return a share of 1; a number above 1 without a unit is in percent."""
     try:
         return parse_share(written)
     except InvalidInput:

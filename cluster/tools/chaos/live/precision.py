@@ -19,7 +19,7 @@ WINDOWS_PER_LIMIT = 32
 #: Bounds of the window. Long procedures, such as the fail-over of a site, have many hops.
 LEAST_WINDOW_S, MOST_WINDOW_S = 0.01, 0.05
 
-#: Small windows cost processor time, so they begin once the machine reaches less than this share.
+#: Small windows cost CPU time, so they begin once the machine reaches less than this share.
 _KEEPS_UP = 0.99
 
 

@@ -52,7 +52,7 @@ class ObservedServices:
         self._own: tuple[ServiceMeter, SenderRequests] | None = None
         #: Time by which the gateway's clock is ahead of ``clock``.
         self._ahead_s = 0.0
-        #: Whether the last reading of requests has failed, so that the meter has to begin anew.
+        #: Whether the last reading of requests has failed, so that the meter has to start again.
         self._lacks_requests = False
 
     @property

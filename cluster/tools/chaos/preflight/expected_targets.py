@@ -76,7 +76,7 @@ def _expected_fault(aim: ExpectedTargets, loaded: Loaded) -> tuple[Fault, Datace
     planned = aim.fault
     datacenter = with_added_hosts(loaded.datacenter, loaded.experiment, planned.at_s)
     parties = Parties.of(datacenter)
-    # The clause on network cards is the same for whichever host the run selects.
+    # The clause on NICs is the same for whichever host the run selects.
     is_open = planned.kind.spec.of_links and (
         planned.targets.depends_on_run or aim.count < len(aim.candidates)
     )

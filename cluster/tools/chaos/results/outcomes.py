@@ -116,7 +116,7 @@ def migration_of(
 ) -> ObservedMigration:
     """Return a migration; times outside the run are those of its beginning or end.
 
-    ``move`` is the recommendation of balancing that it carries out, if there is one.
+    ``move`` is the recommendation of balancing that it executes, if there is one.
     """
     requested = EVACUATION if migration.evacuates else REQUEST
     began = migration.started_s if migration.started_s >= 0 else migration.queued_s

@@ -1,4 +1,4 @@
-"""Storage arrays, which stand in no rack."""
+"""Storage arrays, which aren't assigned to a rack."""
 
 from __future__ import annotations
 
