@@ -35,11 +35,11 @@ def plan_lines(loaded: Loaded, speed: float = math.inf) -> Iterator[str]:
     yield from paragraph(experiment.question)
     lasts = format_duration(experiment.duration_s)
     yield f"{experiment.name} on {experiment.scenario}, seed {experiment.seed}, for {lasts}"
-    for aim in expected_targets(loaded):
+    for expected in expected_targets(loaded):
         clauses = (
-            _aim_line(aim),
-            expected_intact_links(aim, loaded),
-            expected_further_hosts(aim, loaded),
+            _aim_line(expected),
+            expected_intact_links(expected, loaded),
+            expected_further_hosts(expected, loaded),
         )
         yield from paragraph("; ".join(filter(None, clauses)), "  ", indent=4)
     for order in experiment.orders:
@@ -96,22 +96,22 @@ def _counted(number: int, role: PartyRole) -> str:
     return format_count(number, "VM" if role is PartyRole.VM else role.replace("_", " "))
 
 
-def _aim_line(aim: ExpectedTargets) -> str:
-    fault, selector = aim.fault, aim.fault.targets
+def _aim_line(expected: ExpectedTargets) -> str:
+    fault, selector = expected.fault, expected.fault.targets
     lasting = f" for {format_duration(fault.lasts_s)}" if fault.lasts_s else ""
     lasting = " until the end" if fault.to_the_end else lasting
-    if aim.targets:
-        targets = names(aim.targets)
-        if len(aim.targets) < len(aim.candidates):
-            targets += f", chosen at random out of {len(aim.candidates)}"
+    if expected.targets:
+        targets = names(expected.targets)
+        if len(expected.targets) < len(expected.candidates):
+            targets += f", chosen at random out of {len(expected.candidates)}"
     elif selector.leader_of:
         host = "" if PartyRole.VM in fault.kind.spec.targets else "the host running "
         targets = f"{host}the leader of {selector.leader_of} at the time"
     elif selector.host_of:
         targets = f"the host running {selector.host_of} at the time"
     else:
-        some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
-        targets = f"{some_of}{names(aim.candidates)}, chosen by their state at the time"
+        some_of = f"{expected.count} of " if expected.count < len(expected.candidates) else ""
+        targets = f"{some_of}{names(expected.candidates)}, chosen by their state at the time"
     peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
     what = f"{fault.kind} on {targets}{peers}{planes_and_direction(fault)}"
     return f"at {format_duration(fault.at_s)}{lasting}: {what}"
@@ -130,14 +130,14 @@ def plan_rows(loaded: Loaded) -> list[dict[str, Any]]:
     """
     return [
         {
-            "name": aim.fault.name,
-            "kind": aim.fault.kind.value,
-            "at_s": aim.fault.at_s,
-            "lasts_s": aim.fault.lasts_s,
-            "targets": list(aim.targets),
-            "candidates": list(aim.candidates),
-            "count": aim.count,
-            "spared_links": expected_intact_links(aim, loaded),
+            "name": expected.fault.name,
+            "kind": expected.fault.kind.value,
+            "at_s": expected.fault.at_s,
+            "lasts_s": expected.fault.lasts_s,
+            "targets": list(expected.targets),
+            "candidates": list(expected.candidates),
+            "count": expected.count,
+            "spared_links": expected_intact_links(expected, loaded),
         }
-        for aim in expected_targets(loaded)
+        for expected in expected_targets(loaded)
     ]

@@ -59,11 +59,13 @@ class RandomExperiment:
     seed: int
 
 
-def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[str, Any]:
+def experiment_file_of(parameters: RandomExperiment, datacenter: Datacenter) -> dict[str, Any]:
     """Return an experiment file with random faults in ``datacenter``, as a tree for YAML."""
-    rest_s = min(REST_S, REST_SHARE * wish.for_s)
+    rest_s = min(REST_S, REST_SHARE * parameters.for_s)
     parties = launched_parties(datacenter)
-    faults = draw_faults(parties, wish.seed, wish.every_s, wish.for_s, rest_s=rest_s)
+    faults = draw_faults(
+        parties, parameters.seed, parameters.every_s, parameters.for_s, rest_s=rest_s
+    )
     judged = {vm.spec.name for vm in datacenter.vms} - unwatched_vms(datacenter)
     come_back = judged <= vms_with_ha(datacenter)
     all_run = {"name": "all VMs are running", "that": "vms_running_share >= 100%"}
@@ -71,13 +73,13 @@ def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[s
     if datacenter.clients:
         expectations.append("lost_durable_entries == 0")
     return {
-        "experiment": f"random-{wish.seed}",
-        "question": f"Do my services survive the faults from seed {wish.seed}?",
-        "datacenter" if wish.is_file else "scenario": wish.source,
-        "seed": wish.seed,
+        "experiment": f"random-{parameters.seed}",
+        "question": f"Do my services survive the faults from seed {parameters.seed}?",
+        "datacenter" if parameters.is_file else "scenario": parameters.source,
+        "seed": parameters.seed,
         "settle": "10s",
-        "duration": f"{wish.for_s:.10g}s",
-        "look": f"{max(1.0, wish.for_s / 1000):g}s",
+        "duration": f"{parameters.for_s:.10g}s",
+        "look": f"{max(1.0, parameters.for_s / 1000):g}s",
         "faults": [_entry(fault) for fault in faults],
         "hypotheses": [
             {**all_run, "when": "edge" if come_back else "start"},
@@ -130,10 +132,10 @@ def draw_faults(
 
 def _is_drawn(kind: FaultKind, parties: Parties) -> bool:
     if kind is FaultKind.SITE_LOSS:  # nothing survives the loss of the only site
-        return parties.can_suffer(FaultKind.SITE_PARTITION)
+        return parties.has_targets_for(FaultKind.SITE_PARTITION)
     if kind is FaultKind.SLOW_LINK and parties.has_programs:  # many kernels cannot delay packets
         return False
-    return parties.can_suffer(kind)
+    return parties.has_targets_for(kind)
 
 
 def _one(

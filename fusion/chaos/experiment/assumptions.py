@@ -21,7 +21,7 @@ from fusion.spec import Datacenter
 from fusion.vms.boot_needs import needs_in, vms_of_need
 
 
-class _Leeway(NamedTuple):
+class _Sensitivity(NamedTuple):
     """Downtime that other plausible values of a ``setting`` could save, or add."""
 
     setting: str
@@ -87,8 +87,10 @@ class _AssumedValues:
 
 def assumed_times(account: OutageAccount | None, run: Run, site: Datacenter) -> str:
     """Return the assumed values that have timed ``account``: ``vms.boot 10s``; else empty."""
-    leeways = _leeways(list(account.phases), _AssumedValues(site, run)) if account else ()
-    return ", ".join(dict.fromkeys(leeway.setting for leeway in leeways))
+    sensitivities = (
+        _sensitivities(list(account.phases), _AssumedValues(site, run)) if account else ()
+    )
+    return ", ".join(dict.fromkeys(sensitivity.setting for sensitivity in sensitivities))
 
 
 def explain_assumptions(verdict: Verdict, run: Run, site: Datacenter) -> str:
@@ -133,10 +135,10 @@ def _reversal(finding: Finding, margin: Margin, assumed: _AssumedValues) -> _Rev
     ]
     possible_s = 0.0
     shares: dict[str, list[float]] = {}
-    for leeway in _leeways(phases, assumed):
-        if change_s := leeway.more_s if has_passed else leeway.less_s:
+    for sensitivity in _sensitivities(phases, assumed):
+        if change_s := sensitivity.more_s if has_passed else sensitivity.less_s:
             possible_s += change_s
-            shares.setdefault(leeway.setting, []).append(leeway.users_share)
+            shares.setdefault(sensitivity.setting, []).append(sensitivity.users_share)
     if possible_s <= abs(spare_s):
         return None
     # A value changes every wait that it times.
@@ -144,7 +146,7 @@ def _reversal(finding: Finding, margin: Margin, assumed: _AssumedValues) -> _Rev
     return _Reversal(finding, tuple(shares), abs(spare_s) / sum(heaviest), len(heaviest))
 
 
-def _leeways(phases: list[Phase], assumed: _AssumedValues) -> Iterator[_Leeway]:
+def _sensitivities(phases: list[Phase], assumed: _AssumedValues) -> Iterator[_Sensitivity]:
     """Yield one for each wait with an assumed value. Changes of the service divide a wait."""
     by_wait: dict[Wait, list[Phase]] = {}
     for phase in phases:
@@ -152,18 +154,20 @@ def _leeways(phases: list[Phase], assumed: _AssumedValues) -> Iterator[_Leeway]:
     for wait, own in by_wait.items():
         value = assumed.value_for(wait)
         if value is not None:
-            yield _leeway(wait, own, value, assumed.site)
+            yield _sensitivity(wait, own, value, assumed.site)
 
 
-def _leeway(wait: Wait, phases: list[Phase], value: float, site: Datacenter) -> _Leeway:
+def _sensitivity(wait: Wait, phases: list[Phase], value: float, site: Datacenter) -> _Sensitivity:
     key = wait.cause.spec.key
     guess = GUESSES[key]
     setting = f"{key} {format_span(value) if guess.is_duration else int(value)}"
     lost_s = sum(phase.lost_s for phase in phases)
     if wait.cause is WaitCause.QUEUE:  # the more VMs start at once, the shorter the queue is
-        return _Leeway(setting, lost_s if value < guess.high else 0.0, 0.0)
+        return _Sensitivity(setting, lost_s if value < guess.high else 0.0, 0.0)
     unit_s = 1.0 if guess.is_duration else site.heartbeat_interval_s
     users_share = lost_s / sum(phase.to_s - phase.from_s for phase in phases)
     less_s = max(value - guess.low, 0.0) * unit_s * users_share
     more_s = max(guess.high - value, 0.0) * unit_s * users_share
-    return _Leeway(setting, min(less_s, math.inf if wait.is_open else lost_s), more_s, users_share)
+    return _Sensitivity(
+        setting, min(less_s, math.inf if wait.is_open else lost_s), more_s, users_share
+    )

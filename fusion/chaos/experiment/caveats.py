@@ -22,10 +22,15 @@ from fusion.base.periods import joined
 from fusion.chaos.experiment.assumptions import assumed_times, explain_assumptions
 from fusion.chaos.experiment.cold_starts import (
     best_cases,
-    hasty_give_up,
+    early_give_up,
     unordered_boots,
 )
-from fusion.chaos.experiment.copy_ages import copy_age, held_up_copies, lucky_return, worse_phase
+from fusion.chaos.experiment.copy_ages import (
+    copy_age,
+    held_up_copies,
+    return_before_data_loss,
+    worse_phase,
+)
 from fusion.chaos.experiment.deciding import account_for, deciding_finding
 from fusion.chaos.experiment.downtime_figure import figure_of
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Remark, Run
@@ -34,7 +39,7 @@ from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.experiment.limits.table import KNOWN_LIMITS
 from fusion.chaos.experiment.open_questions import ANY_DOWNTIME
 from fusion.chaos.experiment.patient_clients import tolerated_waits
-from fusion.chaos.experiment.shortage_causes import unfelt_shortages
+from fusion.chaos.experiment.shortage_causes import shortages_without_delay
 from fusion.chaos.experiment.spec import Hypothesis, When
 from fusion.chaos.experiment.survivor_loads import overloaded_survivors
 from fusion.chaos.experiment.unknown_facts import remarks_on_unknowns
@@ -64,13 +69,13 @@ def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
         assumed.append(_survived_storage_waits(asked, run, site))
         assumed += (text for each in asked for text in _best_cases(each))
         assumed += (text for each in asked for text in held_up_copies(each.condition, run))
-        assumed += (lucky_return(each.condition, run, site) for each in asked)
+        assumed += (return_before_data_loss(each.condition, run, site) for each in asked)
         gaps += (gap for limit in KNOWN_LIMITS for each in asked for gap in limit(each))
         gaps += overloaded_survivors(_asked_groups(asked, site), evidence, site)
-        gaps += (gap for each in findings for gap in unfelt_shortages(each, run))
+        gaps += (gap for each in findings for gap in shortages_without_delay(each, run))
     else:
         account = account_for(deciding_finding(evidence), run)
-        assumed.append(hasty_give_up(account, run, site))
+        assumed.append(early_give_up(account, run, site))
     assumed.append(_usual_move_rate(run, site))
     caveats = [Remark("assumed", text) for text in dict.fromkeys(assumed) if text]
     caveats += _age_of_copies(asked, run)

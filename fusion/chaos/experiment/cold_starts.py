@@ -52,7 +52,7 @@ def best_cases(question: Question) -> Iterator[str]:
         yield from _quick_takeovers(arrays, run)
     if question.could_fail_after(_LONGEST_STORM_S):
         yield from _boots_without_reads(question.vms, arrays, run, site)
-    yield from _patient_starts(vms, run, site)
+    yield from _unlimited_storage_waits(vms, run, site)
 
 
 def unordered_boots(groups: Sequence[Sequence[str]], run: Run, site: Datacenter) -> str:
@@ -71,7 +71,7 @@ def unordered_boots(groups: Sequence[Sequence[str]], run: Run, site: Datacenter)
     return ""
 
 
-def hasty_give_up(account: OutageAccount | None, run: Run, site: Datacenter) -> str:
+def early_give_up(account: OutageAccount | None, run: Run, site: Datacenter) -> str:
     """Return a clause if HA gave up by an assumed timeout, and a plausible one would suffice."""
     for wait in account.awaited if account else ():
         if wait.key == RESTART_TIMEOUT_KEY and (cluster := _cluster_of(wait.vm, site)):
@@ -126,7 +126,7 @@ def _boots_without_reads(
             yield f"{count} VMs boot simultaneously without reading from {array.name} (vms.disk)"
 
 
-def _patient_starts(vms: Sequence[VmSpec], run: Run, site: Datacenter) -> Iterator[str]:
+def _unlimited_storage_waits(vms: Sequence[VmSpec], run: Run, site: Datacenter) -> Iterator[str]:
     """Yield a clause on the longest wait of a start for its array, if no chosen limit covers it."""
     waits_of: dict[str, list[Wait]] = {}
     for wait in run.waits:

@@ -91,7 +91,7 @@ def held_up_copies(condition: Condition, run: Run) -> Iterator[str]:
         )
 
 
-def lucky_return(condition: Condition, run: Run, site: Datacenter) -> str:
+def return_before_data_loss(condition: Condition, run: Run, site: Datacenter) -> str:
     """Return a clause if a VM lost nothing only since its host booted in the assumed time."""
     if condition.figure not in OF_LEDGERS or not condition.is_upper_limit:
         return ""

@@ -83,9 +83,11 @@ def _failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
 
 def _orders(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
     """Yield all orders if any did not succeed, since the longest is then a lower bound."""
-    if undone := next((each for each in run.orders if each.problem), None):
+    if incomplete := next((each for each in run.orders if each.problem), None):
         for each in run.orders:
-            state = each.problem or f"completed, but the operation '{undone}' {undone.problem}"
+            state = (
+                each.problem or f"completed, but the operation '{incomplete}' {incomplete.problem}"
+            )
             yield LastingOutage(least_duration_s(each, lasts_s), f"the operation '{each}' {state}")
 
 

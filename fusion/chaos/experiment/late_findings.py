@@ -46,7 +46,7 @@ def late_findings(experiment: Experiment, run: Run, longer: Run) -> Iterator[Fin
     for finding in judge(experiment, NO_CONTROL, run).findings:
         if finding.judgement is not Judgement.PASS:
             continue
-        if failure := _failure_behind_lucky_end(finding, run, longer):
+        if failure := _failure_hidden_by_chance(finding, run, longer):
             yield failure
             continue
         if isinstance(finding.of, Hypothesis):
@@ -78,7 +78,7 @@ def late_fates(run: Run, longer: Run) -> tuple[VmFate, ...]:
     return tuple(fate for fate in longer.fates if fate.vm in went_down)
 
 
-def _failure_behind_lucky_end(passed: Finding, run: Run, longer: Run) -> Finding | None:
+def _failure_hidden_by_chance(passed: Finding, run: Run, longer: Run) -> Finding | None:
     """Return the failure of a latency whose last requests in ``run`` were good only by chance."""
     hypothesis = passed.of
     if not isinstance(hypothesis, Hypothesis) or hypothesis.when not in AT_END:

@@ -121,10 +121,10 @@ def _migrations(_: Condition, run: Run) -> str:
 
 def _longest_order(_: Condition, run: Run) -> str:
     copies = [event.message for event in run.events if event.kind == COPYING]
-    undone = [order for order in run.orders if order.problem]
-    if len(undone) == len(copies) == 1 and undone[0].outcome is OrderOutcome.UNDER_WAY:
+    incomplete = [order for order in run.orders if order.problem]
+    if len(incomplete) == len(copies) == 1 and incomplete[0].outcome is OrderOutcome.UNDER_WAY:
         return copies[0]
-    if not run.orders or undone:
+    if not run.orders or incomplete:
         return ""  # the finding has the reason
     order = max(run.orders, key=lambda order: least_duration_s(order, run.lasted_s))
     return "; ".join(filter(None, (f"the longest operation was '{order}'", order.summary)))

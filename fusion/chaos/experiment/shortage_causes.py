@@ -159,18 +159,18 @@ def is_slowed(shortage: Shortage, run: Run) -> bool:
     )
 
 
-def unfelt_shortages(passed: Finding, run: Run) -> Iterator[str]:
+def shortages_without_delay(passed: Finding, run: Run) -> Iterator[str]:
     """Yield a sentence if a latency has passed although VMs lacked CPU, which delayed nothing."""
     condition = passed.condition
     if condition.figure not in OF_LATENCY:
         return
-    unfelt = [shortage for shortage in run.shortages if shortage.worst.resource.is_cpu]
+    without_delay = [shortage for shortage in run.shortages if shortage.worst.resource.is_cpu]
     if condition.figure == LATENCY:
         asked = {vm for it in _clients_of(condition, run) for vm in it.members or (it.vm,)}
-        unfelt = [shortage for shortage in unfelt if not shortage.worst.delay_s]
+        without_delay = [shortage for shortage in without_delay if not shortage.worst.delay_s]
     else:  # not even a scheduler delays the traffic between VMs
         asked = {it.receiver for it in parties_of(condition, run) if isinstance(it, TrafficResult)}
-    starved = {vm for it in unfelt for vm, unmet in it.unmet_total.items() if unmet}
+    starved = {vm for it in without_delay for vm, unmet in it.unmet_total.items() if unmet}
     if names := some_of(sorted(asked & starved)):
         yield (
             f"{names} ran short of CPU, which would slow down a real application. To check that, "
@@ -183,8 +183,8 @@ def why_ready_is_unproved(condition: Condition, run: Run, value: float) -> str:
     # After a failover, the VRM of the other site reports the loads.
     if condition.figure != READY_SHARE or run.site_takeovers or not run.lasted_s:
         return ""
-    blind = (pair for pair in pairwise(run.samples) if "hosts_on" not in pair[0].values)
-    unmeasured_s = sum(after.at_s - sample.at_s for sample, after in blind)
+    unmeasured = (pair for pair in pairwise(run.samples) if "hosts_on" not in pair[0].values)
+    unmeasured_s = sum(after.at_s - sample.at_s for sample, after in unmeasured)
     share = unmeasured_s / run.lasted_s
     if condition.holds(value * (1.0 - share) + share):
         return ""

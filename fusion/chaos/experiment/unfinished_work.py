@@ -75,13 +75,13 @@ def _ended_in_failover(migration: ObservedMigration, run: Run) -> bool:
     )
 
 
-def _of_migrations(unended: list[ObservedMigration]) -> str:
-    return f"{unended[0].vm}'s migration was never reported as finished" if unended else ""
+def _of_migrations(unfinished: list[ObservedMigration]) -> str:
+    return f"{unfinished[0].vm}'s migration was never reported as finished" if unfinished else ""
 
 
-def _of_count(condition: Condition, run: Run, unended: list[ObservedMigration]) -> str:
-    at_most = run.outcomes.get(condition.figure, 0.0) + len(unended)
-    return "" if condition.holds(at_most) else _of_migrations(unended)
+def _of_count(condition: Condition, run: Run, unfinished: list[ObservedMigration]) -> str:
+    at_most = run.outcomes.get(condition.figure, 0.0) + len(unfinished)
+    return "" if condition.holds(at_most) else _of_migrations(unfinished)
 
 
 def _of_evacuations(run: Run) -> str:
@@ -93,5 +93,5 @@ def _open_orders(run: Run) -> list[OperatorRequest]:
     return [each for each in run.orders if each.outcome is OrderOutcome.UNDER_WAY]
 
 
-def _of_orders(unended: list[OperatorRequest]) -> str:
-    return f"the operation '{unended[0]}' hasn't finished" if unended else ""
+def _of_orders(unfinished: list[OperatorRequest]) -> str:
+    return f"the operation '{unfinished[0]}' hasn't finished" if unfinished else ""

@@ -64,8 +64,8 @@ def judge(
         if is_interrupted and run.aborted:
             return Verdict(Judgement.ABORTED, run.aborted, undecided, is_by_findings=False)
         return Verdict(INCONCLUSIVE, interference, undecided, is_by_findings=False)
-    if overruling := _overruling(experiment, control, run, findings, unsteady):
-        return Verdict(*overruling, tuple(findings), is_by_findings=False)
+    if overriding := _overriding_verdict(experiment, control, run, findings, unsteady):
+        return Verdict(*overriding, tuple(findings), is_by_findings=False)
     if not findings:
         return Verdict(Judgement.OBSERVED, observation(run), (), is_by_findings=False)
     return Verdict(*_by_findings(findings), tuple(findings))
@@ -108,7 +108,7 @@ def meets_abort_condition(condition: Condition, sample: Measurement) -> bool:
     return value is not None and condition.comparison.holds(value, condition.bound)
 
 
-def _overruling(
+def _overriding_verdict(
     experiment: Experiment,
     control: Run,
     run: Run,
@@ -171,9 +171,9 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
     does.
     """
     problems = (
-        _unseen_fault(experiment, run),
+        _ineffective_fault(experiment, run),
         *map(explain_unhealed, run.faults),
-        _undone_orders([order for order in run.orders if order.problem]),
+        _incomplete_orders([order for order in run.orders if order.problem]),
         _unmeasured_abort(experiment, run),
     )
     return next(filter(None, problems), "")
@@ -183,12 +183,12 @@ def _why_without_effect(experiment: Experiment, run: Run) -> str:
     """Return a sentence on a fault or an order without an effect. An order has none only if it was
     refused or has failed.
     """
-    in_vain = (OrderOutcome.REFUSED, OrderOutcome.FAILED)
-    undone = [order for order in run.orders if order.outcome in in_vain]
-    return _unseen_fault(experiment, run) or _undone_orders(undone)
+    unsuccessful = (OrderOutcome.REFUSED, OrderOutcome.FAILED)
+    incomplete = [order for order in run.orders if order.outcome in unsuccessful]
+    return _ineffective_fault(experiment, run) or _incomplete_orders(incomplete)
 
 
-def _unseen_fault(experiment: Experiment, run: Run) -> str:
+def _ineffective_fault(experiment: Experiment, run: Run) -> str:
     begun = {fault.name for fault in run.faults}
     for planned in experiment.faults:
         if planned.name not in begun:
@@ -198,11 +198,11 @@ def _unseen_fault(experiment: Experiment, run: Run) -> str:
     return explain_unapplied(run.faults)
 
 
-def _undone_orders(orders: Sequence[OperatorRequest]) -> str:
-    undone = [order for order in orders if not order.may_fail]
-    if not undone:
+def _incomplete_orders(orders: Sequence[OperatorRequest]) -> str:
+    incomplete = [order for order in orders if not order.may_fail]
+    if not incomplete:
         return ""
-    first, others = undone[0], len(undone) - 1
+    first, others = incomplete[0], len(incomplete) - 1
     more = f" ({others} more didn't complete.)"
     return f"The operation '{first}' {first.problem}.{more if others else ''}"
 

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Set
 from typing import NamedTuple
 
 
-class _Prospects(NamedTuple):
+class _SearchState(NamedTuple):
     """All that matters about a group for the hosts that are still to be decided."""
 
     barred: frozenset[str]  # hosts that do not reach one of the group
@@ -30,7 +30,7 @@ def largest_side(
     def rank(side: tuple[str, ...]) -> tuple[int, list[int]]:
         return -len(side), sorted(place_of[host] for host in side)
 
-    best: dict[_Prospects, tuple[str, ...]] = {_Prospects(frozenset(), frozenset(), votes): ()}
+    best: dict[_SearchState, tuple[str, ...]] = {_SearchState(frozenset(), frozenset(), votes): ()}
     undecided = set(cut_from)
     for host in _along_cuts(cut_from):
         undecided.remove(host)
@@ -41,17 +41,17 @@ def largest_side(
                 groups.append((_joined(before, cut_from[host], vote_of.get(host)), (*side, host)))
         best = {}
         for (barred, counted, lacking), side in sorted(groups, key=lambda group: rank(group[1])):
-            best.setdefault(_Prospects(barred & undecided, counted & open_votes, lacking), side)
-    with_votes = (side for prospects, side in best.items() if not prospects.lacking)
+            best.setdefault(_SearchState(barred & undecided, counted & open_votes, lacking), side)
+    with_votes = (side for search_state, side in best.items() if not search_state.lacking)
     return tuple(sorted(next(with_votes, ()), key=place_of.__getitem__))
 
 
-def _joined(before: _Prospects, unreached: Set[str], vote: str | None) -> _Prospects:
+def _joined(before: _SearchState, unreached: Set[str], vote: str | None) -> _SearchState:
     """Return the prospects of a group after a host has joined it."""
     barred = before.barred | unreached
     if vote is None or vote in before.counted or not before.lacking:
         return before._replace(barred=barred)
-    return _Prospects(barred, before.counted | {vote}, before.lacking - 1)
+    return _SearchState(barred, before.counted | {vote}, before.lacking - 1)
 
 
 def _along_cuts(cut_from: Mapping[str, Set[str]]) -> list[str]:

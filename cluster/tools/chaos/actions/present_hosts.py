@@ -64,9 +64,9 @@ class ActiveMembers:
     def __init__(self, experiment: Experiment, datacenter: Datacenter, network: Network) -> None:
         selectors: list[Selector | None] = [order.targets for order in experiment.orders]
         selectors += [one for fault in experiment.faults for one in (fault.targets, fault.peers)]
-        aims = {selector.host_of for selector in selectors if selector is not None}
+        selected = {selector.host_of for selector in selectors if selector is not None}
         #: Whether the experiment aims at any.
-        self.needed = any(cluster.name in aims for cluster in datacenter.guest_clusters)
+        self.needed = any(cluster.name in selected for cluster in datacenter.guest_clusters)
         self._network = network
         self._limit_s = 2 * datacenter.heartbeat_interval_s  # the VRM waits for silent hosts
         self._active: dict[str, tuple[str, str]] = {}  # first active VM and its host, by cluster

@@ -18,18 +18,22 @@ def separate_hosts(loaded: Loaded) -> list[str]:
     if not datacenter.packs_automatically:
         return []
     parties = Parties.of(datacenter)
-    at_risk = {name for aim in expected_targets(loaded) for name in _ends(aim, datacenter, parties)}
+    at_risk = {
+        name
+        for expected in expected_targets(loaded)
+        for name in _ends(expected, datacenter, parties)
+    }
     return [host.name for host in datacenter.hosts if host.name in at_risk]
 
 
-def _ends(aim: ExpectedTargets, datacenter: Datacenter, parties: Parties) -> set[str]:
-    fault = aim.fault
+def _ends(expected: ExpectedTargets, datacenter: Datacenter, parties: Parties) -> set[str]:
+    fault = expected.fault
     spec = fault.kind.spec
     if spec.targets_only(PartyRole.PHYSICAL_SWITCH):
         return set(parties.host_of.values())
     if not (spec.of_links_or_uplinks or spec.extent is Extent.PROCESS):
         return set()  # a host in a shared process dies alone
-    ends = {parties.host_of.get(name, name) for name in aim.radius}
+    ends = {parties.host_of.get(name, name) for name in expected.radius}
     for vm in datacenter.vms:
         if vm.spec.name == fault.targets.host_of:  # it never leaves its cluster
             ends &= {host.name for host in datacenter.hosts if host.cluster == vm.spec.cluster}

@@ -27,7 +27,7 @@ DEAD = (
 )
 
 #: States that an operator sets for hosts without work.
-PUT_AWAY = (common_pb2.HOST_STATE_POWERED_OFF, common_pb2.HOST_STATE_MAINTENANCE)
+TAKEN_OFFLINE = (common_pb2.HOST_STATE_POWERED_OFF, common_pb2.HOST_STATE_MAINTENANCE)
 
 #: Heartbeat intervals after which the last report of a host no longer shows that its VMs run.
 STALE_INTERVALS = 4
@@ -178,8 +178,8 @@ def lost_vms(
     """Return the VMs with HA that a failure has stopped, and those of which that is unknown."""
     silent = [vm for vm in vms if vm.silent_ha and vm.state not in WORKING]
     working, unknown = running_vms(hosts, silent, works)
-    unheard = {vm.name for vm in silent if vm.state == common_pb2.VM_STATE_UNKNOWN}
-    return {vm.name for vm in vms if vm.down_ha} | (unheard - working - unknown), unknown
+    unreported = {vm.name for vm in silent if vm.state == common_pb2.VM_STATE_UNKNOWN}
+    return {vm.name for vm in vms if vm.down_ha} | (unreported - working - unknown), unknown
 
 
 def vrm_gauges(
@@ -193,19 +193,19 @@ def vrm_gauges(
     running and of waiting VMs are left out if the state of any that they count is unknown.
     """
     normal = [host for host in hosts if host.state == common_pb2.HOST_STATE_NORMAL]
-    put_away = sum(host.state in PUT_AWAY and not host.vms for host in hosts)
+    taken_offline = sum(host.state in TAKEN_OFFLINE and not host.vms for host in hosts)
     yield "hosts_normal", float(len(normal))
-    yield "hosts_faulty", float(len(hosts) - len(normal) - put_away)
+    yield "hosts_faulty", float(len(hosts) - len(normal) - taken_offline)
     capacity_mhz = sum(host.cpu_capacity_mhz for host in normal)
     if capacity_mhz:
         yield "cpu_used_share", sum(host.cpu_used_mhz for host in normal) / capacity_mhz
     working, unknown = running_vms(hosts, vms, works)
     yield from _running("", working, unknown, wanted)
-    placeless = {vm.name for vm in vms if not vm.host} & wanted
+    unplaced = {vm.name for vm in vms if not vm.host} & wanted
     hibernated = {vm.name for vm in vms if vm.state == common_pb2.VM_STATE_HIBERNATED}
     lost, maybe_lost = lost_vms(hosts, vms, works)
     if not maybe_lost:
-        yield "vms_waiting", float(len((placeless - working - hibernated) | lost))
+        yield "vms_waiting", float(len((unplaced - working - hibernated) | lost))
     yield "vms_hibernated", float(len(hibernated))
     migrating = sum(vm.state == common_pb2.VM_STATE_MIGRATING for vm in vms)
     yield "migrations_running", float(migrating)

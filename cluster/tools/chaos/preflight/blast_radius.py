@@ -19,7 +19,7 @@ UNKNOWN = "unknown"
 _INTENDED = frozenset({"maintenance", "powered-off", "booting", "initialising"})
 
 #: States of a VM that is hibernated, and of one that is about to be, or wakes.
-_ASLEEP = frozenset({"hibernating", "hibernated", "resuming"})
+_HIBERNATION_STATES = frozenset({"hibernating", "hibernated", "resuming"})
 _HALTING = ("vm stop", "vm reboot", "vm pause", "vm delete", "vm snapshot restore")
 
 
@@ -27,7 +27,9 @@ def planned_radius(loaded: Loaded) -> tuple[str, ...]:
     """Return the distinct targets of all faults; of faults whose targets are not decided yet, the
     candidates.
     """
-    return tuple(dict.fromkeys(name for aim in expected_targets(loaded) for name in aim.radius))
+    return tuple(
+        dict.fromkeys(name for expected in expected_targets(loaded) for name in expected.radius)
+    )
 
 
 def vms_on_planned_hosts(loaded: Loaded) -> tuple[str, ...]:
@@ -75,7 +77,7 @@ def _in_unintended_states(
         is_intended = (
             span.entity in halted
             or (span.state in _INTENDED and span.entity in operated_hosts)
-            or (span.state in _ASLEEP and span.entity in hibernated)
+            or (span.state in _HIBERNATION_STATES and span.entity in hibernated)
         )
         if not is_healthy and not is_intended:
             yield span.entity

@@ -62,25 +62,25 @@ def expected_targets(loaded: Loaded) -> list[ExpectedTargets]:
     return earlier
 
 
-def expected_intact_links(aim: ExpectedTargets, loaded: Loaded) -> str:
+def expected_intact_links(expected: ExpectedTargets, loaded: Loaded) -> str:
     """Return the clause of the result on links that stay, as far as it is known before the run."""
-    return intact_links(*_expected_fault(aim, loaded))
+    return intact_links(*_expected_fault(expected, loaded))
 
 
-def expected_further_hosts(aim: ExpectedTargets, loaded: Loaded) -> str:
+def expected_further_hosts(expected: ExpectedTargets, loaded: Loaded) -> str:
     """Return a clause on the hosts that share a process with targets that are known."""
-    return also_affected(*_expected_fault(aim, loaded)) if aim.targets else ""
+    return also_affected(*_expected_fault(expected, loaded)) if expected.targets else ""
 
 
-def _expected_fault(aim: ExpectedTargets, loaded: Loaded) -> tuple[Fault, Datacenter]:
-    planned = aim.fault
+def _expected_fault(expected: ExpectedTargets, loaded: Loaded) -> tuple[Fault, Datacenter]:
+    planned = expected.fault
     datacenter = with_added_hosts(loaded.datacenter, loaded.experiment, planned.at_s)
     parties = Parties.of(datacenter)
     # The clause on NICs is the same for whichever host the run selects.
     is_open = planned.kind.spec.of_links and (
-        planned.targets.depends_on_run or aim.count < len(aim.candidates)
+        planned.targets.depends_on_run or expected.count < len(expected.candidates)
     )
-    targets = aim.targets or (() if is_open else aim.candidates[: aim.count])
+    targets = expected.targets or (() if is_open else expected.candidates[: expected.count])
     parameters = planned.parameters
     if isinstance(parameters, LinkFault):
         peers = parties.all_others(targets)

@@ -28,12 +28,12 @@ from fusion.chaos.experiment.formatting import (
     format_measured,
     format_outcome,
 )
+from fusion.chaos.experiment.indirect_causes import indirect_causes
 from fusion.chaos.experiment.observations import observed_behind
 from fusion.chaos.experiment.open_questions import ANY_DOWNTIME, what_became_of_vms
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.shortage_causes import explain_shortages
 from fusion.chaos.experiment.spec import Comparison, PlannedFault
-from fusion.chaos.experiment.unseen_causes import unseen_causes
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 from fusion.health.accounts.causes import WaitCause
@@ -119,7 +119,7 @@ def answer_of(evidence: Evidence) -> Answer:
         judgement=evidence.verdict.judgement,
         headline=headline,
         other_findings=other_findings,
-        effects=tuple(_effects(run, is_told=is_observed)),
+        effects=tuple(_effects(run, is_reported=is_observed)),
         faults=tuple(_faults(evidence, account)),
         why=tuple(_why(explained, account, run)) if explained else (),
         notices=notices,
@@ -131,13 +131,13 @@ def answer_of(evidence: Evidence) -> Answer:
     )
 
 
-def _effects(run: Run, *, is_told: bool) -> Iterator[Remark]:
-    if run.samples and not is_told:
+def _effects(run: Run, *, is_reported: bool) -> Iterator[Remark]:
+    if run.samples and not is_reported:
         yield Remark("effect", what_became_of_vms(run))
     if run.late_fates:
         epilogue = f"in the {format_span(run.epilogue_s)} epilogue"
         yield Remark("later", f"{epilogue}, {format_fates(run.late_fates)}")
-    if is_told and run.why_no_epilogue:
+    if is_reported and run.why_no_epilogue:
         yield Remark("later", run.why_no_epilogue)
 
 
@@ -246,7 +246,7 @@ def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[
     if account is not None and (account.is_open or finding.judgement is not Judgement.PASS):
         yield Remark("why", format_need(account))
         yield from account_rows(account, is_brief=True)
-        yield from unseen_causes(account, run)
+        yield from indirect_causes(account, run)
     elif why := _short_why(finding, account, run):
         yield Remark("why", why)
 

@@ -35,12 +35,12 @@ def shown_gauges(evidence: Evidence) -> list[FigureKey]:
         changed = [key for key in changed if key not in _OF_BALANCING]
     # A number and its share have the same curve.
     drawn = {*asked, *(key for key in changed if not key.endswith(_SHARE))}
-    changed = [key for key in changed if _twin(key) not in drawn]
+    changed = [key for key in changed if _counterpart(key) not in drawn]
     keys = [FigureKey.parsed(key) for key in dict.fromkeys([*asked, *changed]) if key in measured]
     return [key for key in keys if FIGURES[key.figure].kind is FigureKind.GAUGE][:_MOST]
 
 
-def _twin(key: str) -> str:
+def _counterpart(key: str) -> str:
     return key.removesuffix(_SHARE) if key.endswith(_SHARE) else key + _SHARE
 
 

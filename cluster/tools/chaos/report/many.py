@@ -37,12 +37,12 @@ def many_page(
     names = " vs ".join(dict.fromkeys(each.name for each in trials))
     alone = len(trials) == 1
     question = trials[0].question if alone else f"Comparison: {names}"
-    kicker = f"Chaos experiment{'' if alone else 's'} with {campaign.seeds}"
+    subtitle = f"Chaos experiment{'' if alone else 's'} with {campaign.seeds}"
     answers = [section(title, lead(answer)) for title, answer in (leads or {}).items()]
     results = section("Results", [part_note(campaign.part), overview(campaign)])
     return document(
         question,
-        element("header", element("p", kicker, class_="kicker"), element("h1", question)),
+        element("header", element("p", subtitle, class_="kicker"), element("h1", question)),
         _interrupted(campaign) if campaign.interrupted else None,
         # A comparison is answered by its table.
         [answers, results] if alone else [results, answers],

@@ -34,8 +34,8 @@ class OrderReasons:
         printed = {clause for each in self._printed for clause in _clauses(each, order)}
         if order.refused:
             self._printed.add(order)
-        news = [clause for clause in further if clause not in printed]
-        return order.remarks.replace(order.refused, "; ".join((cause, *news)))
+        new_clauses = [clause for clause in further if clause not in printed]
+        return order.remarks.replace(order.refused, "; ".join((cause, *new_clauses)))
 
 
 def _clauses(earlier: OperatorRequest, order: OperatorRequest) -> list[str]:

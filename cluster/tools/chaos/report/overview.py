@@ -42,10 +42,10 @@ def overview(campaign: ReportedCampaign) -> list[Child]:
         (trials.name, each.key): each for trials in campaign.trials for each in trials.distributions
     }
     keys = _ranked(campaign.trials)
-    telling = {key for key in keys if any(any(each.values) for each in _of(key, found))}
-    silent = [key.title for key in keys if key not in telling and not key.pattern]
-    whole = [key for key in keys if key in telling and not key.pattern]
-    classes = [key for key in keys if key in telling and key.pattern]
+    nonzero = {key for key in keys if any(any(each.values) for each in _of(key, found))}
+    silent = [key.title for key in keys if key not in nonzero and not key.pattern]
+    whole = [key for key in keys if key in nonzero and not key.pattern]
+    classes = [key for key in keys if key in nonzero and key.pattern]
     notes = [f"Always 0: {', '.join(silent)}."] if silent else []
     if len(campaign.trials) > 1:
         notes.append(

@@ -105,7 +105,7 @@ def logs(run: Run) -> Markup | None:
     programs = run.programs
     if programs is None:
         return None
-    told = [
+    milestones = [
         *(
             (it.began_s, "fault", f"{it.name} injected: {_of(it.kind, it.targets)}")
             for it in shown_faults(run)
@@ -115,7 +115,7 @@ def logs(run: Run) -> Markup | None:
         *((it.at_s, "platform", it.message) for it in run.events if not _is_twice(it.kind)),
         *((it.at_s, "supervisor", it.text) for it in programs.events),
     ]
-    rows = [(at_s, source, element("strong", printable(text))) for at_s, source, text in told]
+    rows = [(at_s, source, element("strong", printable(text))) for at_s, source, text in milestones]
     rows += [(line.at_s, line.vm, element("code", _text(line))) for line in programs.lines]
     rows.sort(key=lambda row: row[0])
     cells = [(f"{at_s:.3f}s", source, text) for at_s, source, text in rows]

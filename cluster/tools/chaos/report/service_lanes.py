@@ -63,8 +63,8 @@ def service_notes(result: ServiceResult, verdict: Verdict) -> str:
         f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s
     ]:
         notes.append(f"led by {some_of(leaders)}")
-    is_said = any(result.unknown in finding.sentence for finding in verdict.findings)
-    if result.unknown and not is_said:
+    is_in_finding = any(result.unknown in finding.sentence for finding in verdict.findings)
+    if result.unknown and not is_in_finding:
         notes.append(result.unknown.removeprefix(f"{result.name} "))  # its line has the name
     return "; ".join(notes)
 

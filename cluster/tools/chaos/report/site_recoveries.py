@@ -26,7 +26,7 @@ def site_recoveries(run: Run) -> list[Markup]:
     """Return sentences and a table for each recovery."""
     parts = []
     for recovery in run.site_recoveries:
-        parts.append(element("p", f"{_course(recovery)} {_loss(recovery, run)}"))
+        parts.append(element("p", f"{_describe_recovery(recovery)} {_loss(recovery, run)}"))
         rows = [
             (str(number), format_names(step.vms, NAMED), _at(step.started_s), _at(step.answered_s))
             for number, step in enumerate(recovery.steps, 1)
@@ -35,7 +35,7 @@ def site_recoveries(run: Run) -> list[Markup]:
     return parts
 
 
-def _course(recovery: SiteRecovery) -> str:
+def _describe_recovery(recovery: SiteRecovery) -> str:
     cause = _CAUSES[RecoveryKind(recovery.kind)].format(f"group {recovery.group}")
     began = f"At {format_seconds(recovery.began_s)}, {recovery.site} {cause}."
     if recovery.lasted_s is None:

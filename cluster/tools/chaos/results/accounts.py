@@ -65,7 +65,7 @@ def with_accounts(
             for vm, own in record.places.items()
         },
         gaps=gaps,
-        downtimes=_unseen_downtimes(run),
+        downtimes=_downtimes_without_clients(run),
         cuts={each.vm: each.cuts for each in run.downtimes},
         faults=faults,
     )
@@ -75,7 +75,7 @@ def with_accounts(
     return replace(run, waits=tuple(waits), accounts=accounts)
 
 
-def _unseen_downtimes(run: Run) -> dict[str, list[Period]]:
+def _downtimes_without_clients(run: Run) -> dict[str, list[Period]]:
     """Return the outages of each VM, apart from those that accounts take from its clients.
 
     Clients date a wait for a disk better than a host. They also show whether requests outlast a

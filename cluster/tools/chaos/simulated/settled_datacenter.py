@@ -173,13 +173,13 @@ class SettledDatacenter:
             if pair.under_way and pair.standby is not None
         }
 
-    def set_phase_of_drs(self, death_s: float, share: float) -> None:
-        """Let VMs whose host dies at ``death_s`` of the next run wait for DRS to make room.
+    def set_phase_of_drs(self, failure_s: float, share: float) -> None:
+        """Let VMs whose host dies at ``failure_s`` of the next run wait for DRS to make room.
 
         They wait for ``share`` of the time between two of its samples.
         """
         site = self._world.datacenter
-        fenced_s = self._world.loop.now_s + death_s + site.lease_s + site.renewal_s
+        fenced_s = self._world.loop.now_s + failure_s + site.lease_s + site.renewal_s
         if (vrm := self._world.living_vrm) is not None:
             vrm.shift_samples(fenced_s, share)
 

@@ -93,8 +93,8 @@ class StabilityWatch:
     def next_effect_s(self) -> float:
         """Return the time until the next late effect; infinite if the horizon has none."""
         in_s = self._skips.activity.next_effect_s()
-        is_in_sight = self._world.loop.now_s + in_s < self._changed_s + HORIZON_S
-        return in_s if is_in_sight else math.inf
+        is_within_horizon = self._world.loop.now_s + in_s < self._changed_s + HORIZON_S
+        return in_s if is_within_horizon else math.inf
 
     def _next_event_s(self, plans_left_s: float, with_late_effects: bool) -> float:
         return min(

@@ -19,7 +19,7 @@ _MIRRORED = {
 }
 
 
-def unseen_causes(account: OutageAccount, run: Run) -> Iterator[Remark]:
+def indirect_causes(account: OutageAccount, run: Run) -> Iterator[Remark]:
     """Yield a remark on resets by watchdogs, and one on a failure that a standby has shared."""
     failures = list(_failures_behind(account, run))
     reset = QuorumLosses.of(run.events, run.lasted_s).reset
