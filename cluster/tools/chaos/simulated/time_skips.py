@@ -56,7 +56,7 @@ class TimeSkips:
         self._sample_every_s = sample_every_s
 
     def observe(self, world: SimulatedWorld) -> None:
-        """Follow the changes before the run, so that the time since the last one counts as stable."""
+        """Follow the changes before the run, so that the time after the last counts as stable."""
         self.quiet.follow_changes()
 
     def begin(self, faults: Sequence[PlannedFault]) -> None:

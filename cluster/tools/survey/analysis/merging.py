@@ -81,7 +81,7 @@ def _retimed(cell: CellResult, case: Case, observed_s: float) -> TrialResult:
     result, delay_s = cell
     return Retiming(
         delay_s=delay_s,
-        calm_s=result.observed_s,
+        stable_s=result.observed_s,
         pause_s=observed_s - delay_s - result.observed_s,
         lead_s=case.last_s - delay_s - result.case.last_s,
     ).result(result)

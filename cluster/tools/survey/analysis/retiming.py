@@ -18,10 +18,10 @@ from fusion.health.vm_fates.fates import VmFate
 
 @dataclass(frozen=True, slots=True)
 class Retiming:
-    """Everything comes ``delay_s`` later, and from ``calm_s`` on, ``pause_s`` later still."""
+    """Everything comes ``delay_s`` later, and from ``stable_s`` on, ``pause_s`` later still."""
 
     delay_s: float
-    calm_s: float
+    stable_s: float
     pause_s: float
     #: Time by which the last failure of the whole case comes after the last one in this result.
     lead_s: float = 0.0
@@ -41,7 +41,7 @@ class Retiming:
         )
 
     def _instant(self, at_s: float) -> float:
-        return at_s + self.delay_s + (self.pause_s if at_s >= self.calm_s else 0.0)
+        return at_s + self.delay_s + (self.pause_s if at_s >= self.stable_s else 0.0)
 
     def _harm(self, harm: Harm) -> Harm:
         if not (harm.steps or harm.stuck):
@@ -87,7 +87,7 @@ class Retiming:
     def _phase(self, phase: Phase) -> Phase:
         from_s, to_s = self._instant(phase.from_s), self._instant(phase.to_s)
         lost_s = phase.lost_s
-        if phase.from_s < self.calm_s <= phase.to_s:
+        if phase.from_s < self.stable_s <= phase.to_s:
             lost_s *= (to_s - from_s) / (phase.to_s - phase.from_s)
         return replace(phase, wait=self._wait(phase.wait), from_s=from_s, to_s=to_s, lost_s=lost_s)
 

@@ -23,7 +23,8 @@ starts the failures and takes a measurement every second. Before each of its ste
     until everybody is served, or the world is stable again --> end
 
 The world is *stable* if nothing is under way in it, and everybody is *served* if no request has
-failed in the last measurements. A guard on the time ends a wait for a world that never gets stable.
+failed in the last measurements. A guard on the time ends a wait for a world that never becomes
+stable.
 """
 
 from __future__ import annotations
@@ -182,7 +183,7 @@ class Trial:
         return result
 
     def _run_long(self, request: TrialRequest, kind: _RunKind) -> _EndedRun:
-        """Run the case in a new world, without anything that would keep it from getting stable."""
+        """Run the case in a new world, without anything that would keep it from becoming stable."""
         datacenter = without_rare_requests(without_plans(self.loaded.datacenter))
         loaded = replace(self.loaded, datacenter=datacenter)
         with ExitStack() as stack:
@@ -311,7 +312,7 @@ class _RunMonitor:
 
         is_repair_undecided = math.isinf(self._repair_s)
         if is_repair_undecided:
-            if not self._is_calm(is_served, long_run=_RunKind.LONG_WITHOUT_REPAIR):
+            if not self._is_stable(is_served, long_run=_RunKind.LONG_WITHOUT_REPAIR):
                 return False
             may_repair = self._can_be_repaired and self._kind is not _RunKind.LONG_WITHOUT_REPAIR
             # After a power cut, VMs have to show whether they return, even if nobody asks them.
@@ -331,7 +332,7 @@ class _RunMonitor:
         # After a power cut, VMs outside services have to show whether they return too.
         if is_served and not self._case.is_power_cut:
             return True
-        is_stable = self._is_calm(is_served, long_run=_RunKind.LONG_AFTER_REPAIR)
+        is_stable = self._is_stable(is_served, long_run=_RunKind.LONG_AFTER_REPAIR)
         self.outages_last = is_stable and not is_served
         return is_stable
 
@@ -363,7 +364,7 @@ class _RunMonitor:
             return Detail.NONE
         return Detail.REQUESTS
 
-    def _is_calm(self, is_served: bool, *, long_run: _RunKind) -> bool:
+    def _is_stable(self, is_served: bool, *, long_run: _RunKind) -> bool:
         """Return whether the world is stable, or has reached the guard.
 
         ``long_run`` is the kind of run that waits for late effects in the present phase. Any other
