@@ -8,7 +8,7 @@ from typing import Any
 
 from cluster.cli.chaos.words import names
 from cluster.cli.terminal.text import paragraph
-from cluster.tools.chaos.actions.faults import all_planned_faults
+from cluster.tools.chaos.actions.planned_faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.writing import selector_entry

@@ -11,7 +11,7 @@ from glob import escape
 
 from cluster.runtime.clock import Clock
 from cluster.runtime.faults import FaultControl, StartedFault
-from cluster.tools.chaos.actions.faults import as_planned
+from cluster.tools.chaos.actions.planned_faults import as_planned
 from cluster.tools.chaos.random_faults import MOST_S, contradicts
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import PlannedFault

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Set
 from dataclasses import replace
 
 from cluster.files.datacenter.room import foreseen_launch
-from cluster.tools.chaos.actions.faults import all_planned_faults
+from cluster.tools.chaos.actions.planned_faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.remedies.gatherings import takes_rack
 from fusion.base.names import some_of

@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import combinations
 
-from cluster.tools.chaos.actions.faults import all_planned_faults
+from cluster.tools.chaos.actions.planned_faults import all_planned_faults
 from fusion.availability.guest_record.entries import DownCause
 from fusion.chaos.experiment.evidence import Evidence, ObservedFault, Span
 from fusion.chaos.experiment.quorum_losses import QuorumLosses

@@ -1,27 +1,36 @@
-"""Faults of one run: their targets, their effects, and their end."""
+"""Injects and heals the faults of one experiment run, and records what each of them did.
+
+The runner calls ``RunFaults`` when its timetable says so. Each fault goes through these steps:
+
+1. ``start`` resolves the selector in the plan, such as "any two hosts", to *targets*, and injects
+   the fault. A link fault also has *peers*: the other ends of the links.
+2. ``check_effects`` asks the injector, at each sample, for the fault's *health*: whether it is
+   having an effect, and on which targets.
+3. ``heal`` ends it. A *one-shot* fault, such as a reboot, has no duration and ends once it has
+   acted. A fault that lasts ``to_the_end`` is healed only after the results have been read.
+
+``observed`` then returns the evidence. An experiment proves nothing if a fault had no effect, so
+each target without one is recorded, with the reason. The same goes for a refused injection or a
+failed healing: they are recorded, not raised.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from itertools import count
-
-import numpy as np
 
 from cluster.roles.faults.inventory import InventoryClient
 from cluster.runtime.injector import Health, Injector
+from cluster.tools.chaos.actions.planned_faults import target_generator
 from cluster.tools.chaos.file.contradictions import excludes
-from fusion.base.seeds import generator
 from fusion.chaos.experiment.epilogue import longest_epilogue_s
 from fusion.chaos.experiment.evidence import ObservedFault
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
-from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
-from fusion.chaos.faults.drawing import draw
+from fusion.chaos.experiment.spec import Experiment, PlannedFault
 from fusion.chaos.faults.kinds import ENDS, FaultMechanism
 from fusion.chaos.faults.late_effects import acts_after_s, unnoticed_s
 from fusion.chaos.faults.parameters import LinkFault
-from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.reach import why_empty
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.unexpected_reach import further_hosts, intact_links
@@ -32,118 +41,85 @@ from fusion.spec import Datacenter, PresentDatacenter
 #: Function that returns the time since the beginning of the run.
 Elapsed = Callable[[], float]
 
-_BUSY = "it conflicted with another fault there"
+#: Reason why a fault left out a host or VM that its selector matches.
+_CONFLICT = "it conflicted with another fault there"
 
-#: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
+#: Time allowed for reading the results once.
 _READING_S = 600.0
 
 
-def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[PlannedFault, ...]:
-    """Return the faults of ``experiment``, with random ones from its seed if it wants them."""
-    if not experiment.random_faults:
-        return experiment.faults
-    plan = datacenter.faults or random_plan()
-    drawn = draw(plan, datacenter, experiment.duration_s, experiment.seed)
-    taken = {fault.name for fault in experiment.faults}
-    names = (name for k in count(1) if (name := f"random-{k}") not in taken)
-    random = map(as_planned, drawn, names)
-    return (*experiment.faults, *_without_contradictions(random, Parties.of(datacenter)))
-
-
-def _without_contradictions(
-    drawn: Iterable[PlannedFault], parties: Parties
-) -> Iterator[PlannedFault]:
-    """Yield random faults without the targets that an earlier one excludes."""
-    active: list[PlannedFault] = []
-    for fault in drawn:
-        active = [each for each in active if each.at_s + each.lasts_s > fault.at_s]
-        busy = {n for it in active if excludes(it.kind, fault.kind) for n in it.targets.names}
-        ends_s = fault.at_s + fault.lasts_s
-        crashes = (it for it in active if it.kind.spec.keeps_hosts_off)
-        off = {
-            host for it in crashes if it.at_s + it.lasts_s >= ends_s for host in it.targets.names
-        }
-        busy.update(uplink for uplink in fault.targets.names if parties.host_of.get(uplink) in off)
-        if names := tuple(name for name in fault.targets.names if name not in busy):
-            active.append(replace(fault, targets=Selector(names=names)))
-            yield active[-1]
-
-
-def target_generator(planned: PlannedFault, seed: int) -> np.random.Generator:
-    """Return the generator that draws the targets of ``planned``."""
-    return generator(seed, "experiment", planned.name)
-
-
-def as_planned(fault: Fault, name: str) -> PlannedFault:
-    """Return ``fault`` in the form in which an experiment has it."""
-    parameters, peers = fault.parameters, None
-    if isinstance(parameters, LinkFault):
-        peers = Selector(names=parameters.peers)
-        parameters = replace(parameters, peers=())
-    return PlannedFault(
-        name=name,
-        kind=fault.kind,
-        at_s=fault.at_s,
-        lasts_s=fault.lasts_s if fault.has_duration else 0.0,
-        targets=Selector(names=fault.targets),
-        peers=peers,
-        parameters=parameters,
-    )
-
-
-def _shows_after_s(episode: _Episode, datacenter: Datacenter) -> float:
-    """Return the time by which the VRM has noticed a fault that stops VMs or is never healed."""
-    planned = episode.planned
-    matters = planned.to_the_end or planned.kind.spec.stops_vms
-    return episode.acts_after_s + unnoticed_s(planned.kind, datacenter) if matters else 0.0
-
-
 @dataclass(slots=True)
-class _Episode:
-    """A fault of the run; ``handle`` is set while it is active."""
+class _FaultRecord:
+    """Everything that is known about one fault, from the attempt to inject it onwards."""
 
     planned: PlannedFault
-    targets: tuple[str, ...]
-    peers: tuple[str, ...]
     began_s: float
-    begun: asyncio.Event
+    #: Set once the injection has succeeded or failed.
+    injection_done: asyncio.Event = field(default_factory=asyncio.Event)
+    #: The injector's name for it; empty unless it is active.
     handle: str = ""
     ended_s: float | None = None
-    health: Health | None = None
-    affected: set[str] = field(default_factory=set)
-    unhealed: str = ""
-    ended_early: bool = False
-    vms: tuple[str, ...] = ()
-    why_empty: str = ""
-    intact_links: str = ""
-    acts_after_s: float = 0.0
+
+    # Known before the injection
+    #: The planned fault with its targets; None if its selector matched nothing.
     fault: Fault | None = None
-    #: Parties besides ``targets`` that it should have reached, with the reason why it did not.
-    unaffected: dict[str, str] = field(default_factory=dict)
+    targets: tuple[str, ...] = ()
+    peers: tuple[str, ...] = ()
+    #: VMs that were on the target hosts.
+    vms: tuple[str, ...] = ()
+    #: Time until its effect begins, if that waits for a timer such as a lease.
+    acts_after_s: float = 0.0
+    #: Warning for the report if its targets have no VMs or volumes.
+    why_empty: str = ""
+    #: Warning for the report if links stay connected that a user would expect it to cut.
+    intact_links: str = ""
+
+    # Its effects
+    #: Result of the last health check.
+    health: Health | None = None
+    #: Targets on which any health check has found an effect.
+    affected_targets: set[str] = field(default_factory=set)
+    #: Other hosts or VMs that it should have affected, each with the reason why it couldn't.
+    out_of_reach: dict[str, str] = field(default_factory=dict)
+
+    # Its end
+    #: Reason why the experiment couldn't heal it; empty if it could.
+    why_not_healed: str = ""
+    #: Whether something other than the experiment ended it.
+    ended_early: bool = False
 
     @property
-    def missed(self) -> tuple[str, ...]:
-        """The targets at which no effect was ever measured."""
-        return tuple(target for target in self.targets if target not in self.affected)
+    def is_active(self) -> bool:
+        return bool(self.handle)
 
     @property
-    def unseen(self) -> str:
-        """The reason why no effect was measured at some targets; empty if there was one at all."""
-        complete = self.affected and not self.missed
-        return "" if complete or self.health is None else self.health.detail
+    def unaffected_targets(self) -> tuple[str, ...]:
+        return tuple(target for target in self.targets if target not in self.affected_targets)
 
     @property
-    def passed(self) -> bool:
-        """Return whether a fault without a duration affected all its targets. One of VMs waits
-        until their guests work.
+    def is_finished_one_shot(self) -> bool:
+        """Whether it is a one-shot fault, and has nothing left to do.
+
+        A guest fault can act only on a working guest, so it stays active until it has reached all.
         """
-        kind = self.planned.kind
-        awaits_guests = kind.spec.mechanism is FaultMechanism.GUEST and self.missed
-        return not self.planned.has_duration and not awaits_guests
+        is_guest_fault = self.planned.kind.spec.mechanism is FaultMechanism.GUEST
+        is_waiting_for_guests = is_guest_fault and bool(self.unaffected_targets)
+        return not self.planned.has_duration and not is_waiting_for_guests
+
+    @property
+    def why_no_effect(self) -> str:
+        """The reason why it didn't affect everything that it should have; empty if it did."""
+        affected_all_targets = bool(self.affected_targets) and not self.unaffected_targets
+        on_targets = "" if affected_all_targets or self.health is None else self.health.detail
+        return on_targets or next(iter(self.out_of_reach.values()), "")
 
 
 class RunFaults:
-    """Starts and ends faults through ``injector``, and records their effects."""
+    """The faults of one run. ``injector`` applies them to the live or the simulated datacenter.
+
+    ``present`` returns the datacenter as it is now, including hosts that were added during the run.
+    ``inventory`` is needed only if VMs run real programs, which some faults can't affect.
+    """
 
     def __init__(
         self,
@@ -152,181 +128,75 @@ class RunFaults:
         injector: Injector,
         inventory: InventoryClient | None = None,
     ) -> None:
-        """``inventory`` is given where real programs run."""
+        self._present = present
+        self._injector = injector
         self._inventory = inventory
         self._seed = experiment.seed
-        self._moves_volumes = any(order.command.may_place_volumes for order in experiment.orders)
-        self._present = present
-        self._after_end_s = 2 * _READING_S + longest_epilogue_s(experiment, present())
-        self._injector = injector
-        self._episodes: dict[str, _Episode] = {}
+        self._may_move_volumes = any(it.command.may_place_volumes for it in experiment.orders)
+        #: Time by which a fault that lasts to the end outlives the run. It covers the *epilogue*,
+        #: in which late effects can show, and a reading of the results before and after that. The
+        #: fault then expires, in case the experiment was killed and can't heal it.
+        self._expiry_margin_s = 2 * _READING_S + longest_epilogue_s(experiment, present())
+        #: By the fault's name in the experiment, in the order of injection.
+        self._records: dict[str, _FaultRecord] = {}
 
     @property
     def has_started_any(self) -> bool:
-        return bool(self._episodes)
+        return bool(self._records)
+
+    # Injection
 
     async def start(
         self, planned: PlannedFault, host_of: Mapping[str, str], now_s: Elapsed
     ) -> None:
-        """Start ``planned`` on the targets that it selects. Without a target it is recorded as not
-        observed.
-        """
-        episode = _Episode(planned, (), (), now_s(), asyncio.Event())
-        self._episodes[planned.name] = episode
+        """Select the targets of ``planned``, and inject it. ``host_of`` has each VM's host."""
+        record = self._records[planned.name] = _FaultRecord(planned, began_s=now_s())
         try:
-            datacenter = self._present()
-            parties = Parties.of(datacenter)
-            fault = self._with_targets(planned, parties, host_of)
-            episode.fault, episode.targets = fault, fault.targets
-            episode.unaffected = dict.fromkeys(self._left_out(episode, parties, host_of), _BUSY)
-            hosts = {parties.host_of.get(target, target) for target in fault.targets}
-            there = (vm for vm, host in host_of.items() if host in hosts)
-            episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
-            episode.acts_after_s = acts_after_s(fault, datacenter, is_lasting=planned.to_the_end)
-            if fault.kind.spec.stops_vms or not self._moves_volumes:
-                episode.why_empty = why_empty(fault, datacenter, set(host_of.values()))
-            if isinstance(fault.parameters, LinkFault):
-                episode.peers = fault.parameters.peers
-            episode.intact_links = intact_links(fault, datacenter)
-            episode.handle = await self._injector.inject(fault)
-            await self._examine(episode)
+            fault = self._prepare(record, host_of)
+            record.handle = await self._injector.inject(fault)
+            await self._check_health(record)
         except FusionError as refusal:
-            episode.health = Health(False, str(refusal))
-            episode.ended_s = now_s()
+            record.health = Health(acting=False, detail=str(refusal))
+            record.ended_s = now_s()
         finally:
-            episode.begun.set()
-        await self._note_programs(episode)
-        if episode.passed:
+            record.injection_done.set()
+        await self._record_unaffected_programs(record)
+        if record.is_finished_one_shot:
             await self.heal(planned, now_s)
 
-    async def heal(self, planned: PlannedFault, now_s: Elapsed) -> None:
-        """End ``planned`` after it has begun. A failure is recorded."""
-        episode = self._episodes.get(planned.name)
-        if episode is None:
-            return
-        await episode.begun.wait()
-        if episode.ended_s is not None:
-            return
-        await self._examine(episode)
-        if episode.health is not None and episode.health.has_ended:
-            episode.ended_early = True
-            episode.unhealed = f"it was over earlier than planned ({episode.health.detail})."
-        if episode.fault is not None and episode.peers:  # hosts may have been added meanwhile
-            at_the_end = intact_links(episode.fault, self._present())
-            episode.intact_links = at_the_end or episode.intact_links
-        episode.ended_s = now_s()
-        handle, episode.handle = episode.handle, ""
-        try:
-            await self._injector.heal(handle)
-        except FusionError as failure:
-            episode.unhealed = str(failure)
-        await self._note_programs(episode)  # VMs may have moved meanwhile
+    def _prepare(self, record: _FaultRecord, host_of: Mapping[str, str]) -> Fault:
+        """Return the fault to inject, and record what is known about it in advance."""
+        planned, datacenter = record.planned, self._present()
+        parties = Parties.of(datacenter)  # everything that a selector can match
+        fault = self._resolve_selectors(planned, parties, host_of)
+        record.fault, record.targets = fault, fault.targets
+        record.out_of_reach = dict.fromkeys(_lost_to_conflicts(record, parties, host_of), _CONFLICT)
+        record.vms = _vms_on_targets(fault, parties, host_of)
+        record.acts_after_s = acts_after_s(fault, datacenter, is_lasting=planned.to_the_end)
+        # The file says where volumes are, which is outdated once an operation has moved them.
+        if fault.kind.spec.stops_vms or not self._may_move_volumes:
+            record.why_empty = why_empty(fault, datacenter, used_hosts=set(host_of.values()))
+        if isinstance(fault.parameters, LinkFault):
+            record.peers = fault.parameters.peers
+        record.intact_links = intact_links(fault, datacenter)
+        return fault
 
-    async def heal_all(self, now_s: Elapsed, *, keep_lasting: bool = False) -> None:
-        """Heal all active faults; with ``keep_lasting``, except those that last to the end."""
-        under_way = [
-            each
-            for each in self._episodes.values()
-            if each.handle and not (keep_lasting and each.planned.to_the_end)
-        ]
-        await asyncio.gather(*(self.heal(each.planned, now_s) for each in under_way))
-
-    async def examine(self, now_s: Elapsed) -> None:
-        """Update the effects of active faults, and end one-shot faults that are complete."""
-        for episode in list(self._episodes.values()):
-            if episode.handle:
-                await self._examine(episode)
-                if episode.passed:
-                    await self.heal(episode.planned, now_s)
-
-    def health(self) -> dict[str, Health]:
-        """Return the health of active faults by name, as of the last update."""
-        return {
-            name: episode.health
-            for name, episode in self._episodes.items()
-            if episode.handle and episode.health is not None
-        }
-
-    def observed(self, end_s: float) -> tuple[ObservedFault, ...]:
-        """Return the faults of a run that ended at ``end_s``, in the order of their beginning."""
-        datacenter = self._present()
-        shows_s = {name: _shows_after_s(each, datacenter) for name, each in self._episodes.items()}
-        return tuple(
-            ObservedFault(
-                name=name,
-                kind=each.planned.kind.value,
-                targets=each.targets,
-                peers=each.peers,
-                began_s=each.began_s,
-                ended_s=end_s if each.ended_s is None else each.ended_s,
-                observed=bool(each.affected),
-                unhealed=each.unhealed,
-                ended_early=each.ended_early,
-                vms=each.vms,
-                unseen=each.unseen or next(iter(each.unaffected.values()), ""),
-                missed=(*each.missed, *each.unaffected),
-                planes=planes_of(each.planned.parameters),
-                to_the_end=each.planned.to_the_end,
-                is_late=end_s - each.began_s < shows_s[name],
-                shows_after_s=shows_s[name],
-                acts_after_s=each.acts_after_s,
-                why_empty=each.why_empty,
-                spared_links=each.intact_links,
-                further_hosts=further_hosts(each.fault, datacenter)
-                if each.fault and each.affected
-                else (),
-            )
-            for name, each in self._episodes.items()
-        )
-
-    async def _examine(self, episode: _Episode) -> None:
-        if not episode.handle:
-            return
-        try:
-            episode.health = await self._injector.health(episode.handle)
-        except FusionError as failure:
-            episode.health = Health(False, str(failure))
-        if episode.health.acting:
-            episode.affected.update(set(episode.targets) - set(episode.health.missed))
-
-    async def _note_programs(self, episode: _Episode) -> None:
-        """Record the real programs that the fault should have affected, and cannot."""
-        if self._inventory is not None and episode.fault is not None:
-            others = [it.fault for it in self._episodes.values() if it.handle and it.fault]
-            try:
-                unaffected = await self._inventory.unaffected_programs(
-                    episode.fault, self._present(), others
-                )
-            except FusionError as failure:  # the other faults must still be healed
-                unaffected = dict.fromkeys(episode.targets, str(failure))
-            episode.unaffected |= unaffected
-
-    def _left_out(
-        self, episode: _Episode, parties: Parties, host_of: Mapping[str, str]
-    ) -> list[str]:
-        """Return the matches that other faults have barred, if too few targets were left."""
-        selector = episode.planned.targets
-        matches = candidates(selector, episode.planned.kind.spec.targets, parties, host_of)
-        enough = len(episode.targets) >= size_of(selector, len(matches))
-        return [] if enough else [name for name in matches if name not in episode.targets]
-
-    def _with_targets(
+    def _resolve_selectors(
         self, planned: PlannedFault, parties: Parties, host_of: Mapping[str, str]
     ) -> Fault:
-        """Return ``planned`` with targets that are drawn from the seed now.
-
-        Raises ``NotFound`` if it matches none.
-        """
+        """Return ``planned`` with targets and peers. Raises ``NotFound`` if nothing matches."""
         rng = target_generator(planned, self._seed)
-        roles = planned.kind.spec.targets
-        barred = self._barred(planned)
-        targets = select(planned.targets, roles, parties, host_of, rng, barred=barred)
+        roles = planned.kind.spec.targets  # such as hosts, or VMs
+        conflicting = self._conflicting_targets(planned)
+        targets = select(planned.targets, roles, parties, host_of, rng, barred=conflicting)
         parameters = planned.parameters
         if isinstance(parameters, LinkFault):
-            parameters = replace(
-                parameters, peers=self._peers(planned, targets, parties, host_of, rng)
-            )
-        lasts_s = planned.lasts_s + (self._after_end_s if planned.to_the_end else 0.0)
+            if planned.peers is None:
+                peers = parties.all_others(targets)
+            else:
+                peers = select(planned.peers, ENDS, parties, host_of, rng)
+            parameters = replace(parameters, peers=peers)
+        lasts_s = planned.lasts_s + (self._expiry_margin_s if planned.to_the_end else 0.0)
         return Fault(
             planned.kind,
             planned.at_s,
@@ -337,24 +207,155 @@ class RunFaults:
             is_timed=planned.is_timed,
         )
 
-    def _peers(
-        self,
-        planned: PlannedFault,
-        targets: Sequence[str],
-        parties: Parties,
-        host_of: Mapping[str, str],
-        rng: np.random.Generator,
-    ) -> tuple[str, ...]:
-        """Return the other ends of links; by default all parties but the targets."""
-        if planned.peers is None:
-            return parties.all_others(targets)
-        return select(planned.peers, ENDS, parties, host_of, rng)
-
-    def _barred(self, planned: PlannedFault) -> frozenset[str]:
-        """Return the targets of active faults that exclude ``planned``."""
+    def _conflicting_targets(self, planned: PlannedFault) -> frozenset[str]:
+        """Return the targets that active faults rule out: a crashed host can't also hang."""
         return frozenset(
             target
-            for episode in self._episodes.values()
-            if episode.handle and excludes(episode.planned.kind, planned.kind)
-            for target in episode.targets
+            for record in self._records.values()
+            if record.is_active and excludes(record.planned.kind, planned.kind)
+            for target in record.targets
         )
+
+    # Effects
+
+    async def check_effects(self, now_s: Elapsed) -> None:
+        """Check the health of all active faults, and end the one-shot faults that have finished."""
+        for record in list(self._records.values()):
+            if record.is_active:
+                await self._check_health(record)
+                if record.is_finished_one_shot:
+                    await self.heal(record.planned, now_s)
+
+    def health(self) -> dict[str, Health]:
+        """Return the health of the active faults by name, as of the last check."""
+        return {
+            name: record.health
+            for name, record in self._records.items()
+            if record.is_active and record.health is not None
+        }
+
+    async def _check_health(self, record: _FaultRecord) -> None:
+        if not record.is_active:
+            return
+        try:
+            health = await self._injector.health(record.handle)
+        except FusionError as failure:
+            health = Health(acting=False, detail=str(failure))
+        record.health = health
+        if health.acting:
+            record.affected_targets.update(it for it in record.targets if it not in health.missed)
+
+    async def _record_unaffected_programs(self, record: _FaultRecord) -> None:
+        """Record the VMs whose real programs the fault should affect, but can't."""
+        if self._inventory is None or record.fault is None:
+            return
+        active = [it.fault for it in self._records.values() if it.is_active and it.fault]
+        try:
+            reasons = await self._inventory.unaffected_programs(
+                record.fault, self._present(), active
+            )
+        except FusionError as failure:  # the other faults must still be healed
+            reasons = dict.fromkeys(record.targets, str(failure))
+        record.out_of_reach |= reasons
+
+    # Healing
+
+    async def heal(self, planned: PlannedFault, now_s: Elapsed) -> None:
+        """End ``planned``, unless it was never started or has ended already."""
+        record = self._records.get(planned.name)
+        if record is None:
+            return
+        await record.injection_done.wait()
+        if record.ended_s is not None:
+            return
+        await self._check_health(record)
+        if record.health is not None and record.health.has_ended:
+            record.ended_early = True
+            record.why_not_healed = f"it was over earlier than planned ({record.health.detail})."
+        if record.fault is not None and record.peers:
+            # A link fault may not cover hosts that were added while it was active.
+            intact_now = intact_links(record.fault, self._present())
+            record.intact_links = intact_now or record.intact_links
+        record.ended_s = now_s()
+        handle, record.handle = record.handle, ""
+        try:
+            await self._injector.heal(handle)
+        except FusionError as failure:
+            record.why_not_healed = str(failure)
+        await self._record_unaffected_programs(record)  # VMs may have moved since the injection
+
+    async def heal_all(self, now_s: Elapsed, *, keep_lasting: bool = False) -> None:
+        """Heal all active faults; with ``keep_lasting``, except those that last to the end."""
+        to_heal = [
+            record.planned
+            for record in self._records.values()
+            if record.is_active and not (keep_lasting and record.planned.to_the_end)
+        ]
+        await asyncio.gather(*(self.heal(planned, now_s) for planned in to_heal))
+
+    # Evidence
+
+    def observed(self, end_s: float) -> tuple[ObservedFault, ...]:
+        """Return the faults of a run that ended at ``end_s``, in the order of their injection."""
+        datacenter = self._present()
+        return tuple(_as_evidence(it, datacenter, end_s) for it in self._records.values())
+
+
+def _lost_to_conflicts(
+    record: _FaultRecord, parties: Parties, host_of: Mapping[str, str]
+) -> list[str]:
+    """Return the matches that other faults ruled out, if that left fewer targets than planned."""
+    selector = record.planned.targets
+    matches = candidates(selector, record.planned.kind.spec.targets, parties, host_of)
+    has_enough_targets = len(record.targets) >= size_of(selector, len(matches))
+    return [] if has_enough_targets else [name for name in matches if name not in record.targets]
+
+
+def _vms_on_targets(fault: Fault, parties: Parties, host_of: Mapping[str, str]) -> tuple[str, ...]:
+    """Return the VMs on the hosts that ``fault`` targets, or whose uplinks it targets."""
+    hosts = {parties.host_of.get(target, target) for target in fault.targets}
+    # ``host_of`` also has guest clusters, each with the host of its active member.
+    return tuple(
+        vm for vm, host in host_of.items() if host in hosts and vm not in parties.guest_clusters
+    )
+
+
+def _as_evidence(record: _FaultRecord, datacenter: Datacenter, end_s: float) -> ObservedFault:
+    """Return ``record`` under the field names that reports have released."""
+    planned, had_effect = record.planned, bool(record.affected_targets)
+    noticed_after_s = _noticed_after_s(record, datacenter)
+    # A fault of an emulator process also affects the other hosts in that process.
+    collateral = further_hosts(record.fault, datacenter) if record.fault and had_effect else ()
+    return ObservedFault(
+        name=planned.name,
+        kind=planned.kind.value,
+        targets=record.targets,
+        peers=record.peers,
+        planes=planes_of(planned.parameters),
+        vms=record.vms,
+        began_s=record.began_s,
+        ended_s=end_s if record.ended_s is None else record.ended_s,
+        to_the_end=planned.to_the_end,
+        ended_early=record.ended_early,
+        unhealed=record.why_not_healed,
+        observed=had_effect,
+        missed=(*record.unaffected_targets, *record.out_of_reach),
+        unseen=record.why_no_effect,
+        acts_after_s=record.acts_after_s,
+        shows_after_s=noticed_after_s,
+        is_late=end_s - record.began_s < noticed_after_s,
+        why_empty=record.why_empty,
+        spared_links=record.intact_links,
+        further_hosts=collateral,
+    )
+
+
+def _noticed_after_s(record: _FaultRecord, datacenter: Datacenter) -> float:
+    """Return the time that the VRM (the management server) may need to notice the fault.
+
+    It is 0 for a fault that neither stops VMs nor lasts to the end.
+    """
+    planned = record.planned
+    if not (planned.to_the_end or planned.kind.spec.stops_vms):
+        return 0.0
+    return record.acts_after_s + unnoticed_s(planned.kind, datacenter)

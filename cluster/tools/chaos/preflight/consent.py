@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from cluster.programs import permission
 from cluster.programs.network.features import check_links
-from cluster.tools.chaos.actions.faults import all_planned_faults
+from cluster.tools.chaos.actions.planned_faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from fusion.chaos.experiment.selection import Parties, candidates

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from cluster.tools.chaos.actions.faults import all_planned_faults, target_generator
+from cluster.tools.chaos.actions.planned_faults import all_planned_faults, target_generator
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import changes_hosts, with_added_hosts
 from cluster.tools.chaos.file.contradictions import certain_matches, excludes
