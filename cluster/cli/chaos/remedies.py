@@ -23,7 +23,7 @@ from cluster.cli.terminal.status_line import StatusLine
 from cluster.files.datacenter.loader import has_groups
 from cluster.system.machine import cores
 from cluster.tools.chaos.file import Loaded
-from cluster.tools.chaos.report.lead import PASSES
+from cluster.tools.chaos.report.verdict_section import PASSES
 from cluster.tools.chaos.runner import ExperimentProgress
 from cluster.tools.remedies.candidates import Candidate, advice_for, candidates_for
 from cluster.tools.remedies.parallel_trials import try_candidates

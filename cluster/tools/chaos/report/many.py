@@ -14,8 +14,8 @@ from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
 from cluster.tools.chaos.report.document import plain
 from cluster.tools.chaos.report.estate_part import part_note
 from cluster.tools.chaos.report.findings import badge
-from cluster.tools.chaos.report.lead import lead
 from cluster.tools.chaos.report.overview import charts, overview
+from cluster.tools.chaos.report.verdict_section import verdict_section
 from fusion.chaos.experiment.evidence import Judgement
 from fusion.chaos.experiment.formatting import FigureKey, format_count
 from fusion.chaos.experiment.statistics import Interval
@@ -27,18 +27,21 @@ _PERCENTILES = {0: "#Least", 1: "#p1", 50: "#p50", 99: "#p99", 100: "#Most"}
 
 
 def many_page(
-    campaign: ReportedCampaign, runs: str = "", leads: Mapping[str, Answer] | None = None
+    campaign: ReportedCampaign, runs: str = "", seed_answers: Mapping[str, Answer] | None = None
 ) -> Markup:
     """Return the page of ``campaign``; equal input results in equal bytes.
 
-    ``runs`` is the command that shows the runs. ``leads`` are answers of single seeds, by title.
+    ``runs`` is the command that shows the runs. ``seed_answers`` are answers of single seeds, by
+    title.
     """
     trials = campaign.trials
     names = " vs ".join(dict.fromkeys(each.name for each in trials))
     alone = len(trials) == 1
     question = trials[0].question if alone else f"Comparison: {names}"
     subtitle = f"Chaos experiment{'' if alone else 's'} with {campaign.seeds}"
-    answers = [section(title, lead(answer)) for title, answer in (leads or {}).items()]
+    answers = [
+        section(title, verdict_section(answer)) for title, answer in (seed_answers or {}).items()
+    ]
     results = section("Results", [part_note(campaign.part), overview(campaign)])
     return document(
         question,

@@ -10,13 +10,13 @@ from cluster.tools.chaos.report.answer import answer_of
 from cluster.tools.chaos.report.blast import blast_radius
 from cluster.tools.chaos.report.estate_part import explain_whole, only_in, part_note
 from cluster.tools.chaos.report.findings import findings, summary
-from cluster.tools.chaos.report.lead import lead, measures
 from cluster.tools.chaos.report.left_out import approximation_of, notes_on_shortcuts
 from cluster.tools.chaos.report.programs import checks, logs
 from cluster.tools.chaos.report.site_recoveries import site_recoveries
 from cluster.tools.chaos.report.tables import tables
 from cluster.tools.chaos.report.timeline import axis_of, timeline
 from cluster.tools.chaos.report.user_outages import outage_table, outages_of
+from cluster.tools.chaos.report.verdict_section import result_tiles, verdict_section
 from fusion.chaos.experiment.evidence import Evidence
 from fusion.chaos.experiment.formatting import JUDGEMENTS, FigureKey, format_count, format_seconds
 from fusion.chaos.experiment.verdict import explain_waits
@@ -37,9 +37,9 @@ def page(evidence: Evidence, shown: str = "", remedies: Sequence[str] = ()) -> M
             "header",
             element("p", "Chaos experiment", class_="kicker"),
             element("h1", experiment.question),
-            lead(answer_of(evidence), remedies),
+            verdict_section(answer_of(evidence), remedies),
         ),
-        measures(evidence),
+        result_tiles(evidence),
         part_note(evidence.part),
         _link(shown),
         section("Findings", findings(evidence), summary(evidence))
