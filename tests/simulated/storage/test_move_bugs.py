@@ -12,7 +12,7 @@ import pytest
 from cluster.roles.agent.volumes.moving import VolumeMove
 from cluster.roles.storage.move_service import MoveService
 from cluster.roles.vrm.volumes.live_moves import LiveMoves
-from cluster.roles.vrm.volumes.move_clients import MoveArbiters
+from cluster.roles.vrm.volumes.move_clients import MoveHomeArrays
 from cluster.rpc.v1 import storage_pb2
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayStub
 from cluster.runtime.network import Plane
@@ -63,10 +63,10 @@ def fences_at_once() -> AbstractContextManager[None]:
 def assumes_the_old_place() -> AbstractContextManager[None]:
     """The VRM takes the move of a lost VM for given up."""
 
-    async def give_up(_: MoveArbiters, vm: Any, order: Any) -> int:
+    async def give_up(_: MoveHomeArrays, vm: Any, order: Any) -> int:
         return order.epoch
 
-    return replaced(MoveArbiters, "give_up", lambda _: give_up)
+    return replaced(MoveHomeArrays, "give_up", lambda _: give_up)
 
 
 def delayed(there: Site, step: str, delay_s: float) -> AbstractContextManager[None]:

@@ -1,8 +1,22 @@
-"""Moves of volumes of running VMs to another array, from the request to the host until the outcome.
+"""Moves a running VM's volume to another array (live storage migration), and finds the outcome.
 
-The home array of the VM decides, by the hand-over to one of two epochs that the VRM has stored. The
-VRM reads the outcome from the host or, if that is lost, from the array. Nothing else raises the
-epoch there meanwhile: the task holds the VM, and fences wait.
+``moves`` runs the task: it creates the empty volume beforehand, and cleans up afterwards. This is
+the step in between. The VM's host copies the data, pauses the guest briefly, and switches over. The
+VRM has to learn whether that switch happened, even if the host dies or the VRM restarts.
+
+Epochs make that possible. A VM's *epoch* is a number that arrays check on every write, and its
+*home array* (the array of its first volume) has the authoritative value. The VRM reserves two new
+epochs for a move, and the home array accepts a change to only one of them:
+
+- ``epoch_moved``: the host has switched to the new volume.
+- ``epoch_back``: the move was abandoned, and the old volume stays in use.
+
+The host normally reports the resulting epoch. If the host is lost, the VRM asks the home array for
+``epoch_back``, and the reply shows which of the two came first.
+
+Nothing else may raise the epoch until then, because that would erase the outcome. The task's lock
+on the VM keeps other operations out. *Fencing*, which raises the epoch to cut a lost host off from
+the VM's disks, has to call ``settle`` first.
 """
 
 from __future__ import annotations
@@ -17,7 +31,7 @@ from cluster.roles.vrm.agents.client import AgentUnavailable
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.tasks.tasks import Task
-from cluster.roles.vrm.volumes.move_clients import MoveArbiters, MoveHosts
+from cluster.roles.vrm.volumes.move_clients import MoveHomeArrays, MoveHosts
 from cluster.roles.vrm.volumes.move_order import MoveOrder
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.runtime.interruption import Interruption
@@ -25,175 +39,202 @@ from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import VolumeSpec
 
-#: Longest pause of a guest.
+#: Longest time for which a host may pause a guest to switch to the new volume.
 PAUSE_S = 0.15
+
+#: Highest progress that a task shows while data is still being copied.
+_MOST_PROGRESS = 0.99
 
 
 class LiveMoveResult(NamedTuple):
-    """Epoch that a move has left its VM with, and the reason if the volume stays."""
+    """The VM's epoch after a move, and the reason why the move failed; empty if it succeeded."""
 
     epoch: int
     reason: str = ""
 
 
-class _Fenced(FusionError):
-    """The VM is being taken from its host."""
+class _FencingWaits(FusionError):
+    """The VM is about to be fenced, so the VRM stops waiting for its host."""
 
 
 @dataclass(eq=False)
-class _Undecided:
-    """Move for which a host may ask the home array."""
+class _OpenMove:
+    """A move that the host may be running, and whose outcome the VRM doesn't know yet."""
 
+    #: Ends the wait for the host.
     interruption: Interruption = field(default_factory=Interruption)
+    #: Set once the outcome is known.
     decided: asyncio.Event = field(default_factory=asyncio.Event)
 
 
 @dataclass(eq=False)
 class LiveMoves:
-    """Has hosts move volumes, and finds out the outcomes.
+    """Runs the live moves of all VMs. Each move's task stores its parameters as a ``MoveOrder``.
 
-    Callers store an outcome before they await anything else.
+    Callers must store a result before they await anything else, because fencing continues as soon
+    as the result has been returned.
     """
 
     core: Core
     _: KW_ONLY
     hosts: MoveHosts
-    arbiters: MoveArbiters
+    home_arrays: MoveHomeArrays
+    #: Returns ``PAUSE_S``, adjusted to the speed of emulated time.
     pause_s: Callable[[], float]
 
     def __post_init__(self) -> None:
-        self._undecided: dict[Vm, _Undecided] = {}
-        #: Longest pause of a guest that a host has reported.
+        self._open_moves: dict[Vm, _OpenMove] = {}
+        #: Longest guest pause that any host has reported, for a metric.
         self.longest_pause_s = 0.0
 
+    # The steps of a move
+
     def reserve(self, order: MoveOrder, vm: Vm, host: Host) -> MoveOrder:
-        """Return ``order`` with its host and epochs, within the transaction that stores it."""
-        moved, _ = self.core.inventory.epochs.reserve_epochs(vm)
+        """Return ``order`` with its host and epochs. Call it in the transaction that stores it."""
+        epoch_moved, _epoch_back = self.core.inventory.epochs.reserve_epochs(vm)
         return replace(
             order,
             host=host.name,
-            incarnation=host.incarnation,
+            incarnation=host.incarnation,  # shows later whether the host has lost its VMs since
             home=vm.spec.arrays[0],
             epoch=vm.epoch,
-            epoch_moved=moved,
+            epoch_moved=epoch_moved,
         )
 
-    async def settle(self, vm: Vm) -> None:
-        """Return once the stored places of the volumes of ``vm``, which is to be fenced, are final.
-
-        A fence would replace the epoch that shows where they are.
-        """
-        undecided = self._undecided.get(vm)
-        if undecided is not None:
-            undecided.interruption.interrupt(_Fenced())
-            await undecided.decided.wait()
-
-    def expect(self, vm: Vm) -> None:
-        """Let fences of ``vm`` wait for ``outcome``."""
-        self._undecided[vm] = _Undecided()
-
-    async def carry_out(self, vm: Vm, task: Task, there: VolumeSpec) -> LiveMoveResult:
-        """Have the host move a volume to ``there``, which is attached to ``vm`` and empty."""
-        order = MoveOrder.of(task)
-        if lost := self.why_lost(vm, order):
-            return LiveMoveResult(order.epoch, lost)
-        self.expect(vm)
-        return await self.outcome(vm, task, there)
-
     def why_lost(self, vm: Vm, order: MoveOrder) -> str:
-        """Return why the host of ``order`` can no longer begin it; empty if it can."""
-        is_lost = self._is_lost(vm, order) or vm.being_fenced or vm.epoch != order.epoch
-        return _lost(vm, order) if is_lost else ""
+        """Return why the host of ``order`` can no longer begin the move; empty if it can."""
+        is_lost = self._host_has_lost(vm, order) or vm.being_fenced or vm.epoch != order.epoch
+        return _lost_reason(vm, order) if is_lost else ""
 
-    async def outcome(self, vm: Vm, task: Task, there: VolumeSpec | None = None) -> LiveMoveResult:
-        """Return the outcome of a move; with ``there``, the host has yet to be asked."""
-        order, undecided = MoveOrder.of(task), self._undecided[vm]
-        outcome = None
-        with suppress(_Fenced), undecided.interruption:
-            if there is not None:
-                outcome = await self._request(vm, order, there)
-            while outcome is None and not self._is_lost(vm, order):
-                outcome = await self._follow(vm, task)
-        if outcome is None:
-            epoch = await self._ask_home(self.arbiters.give_up, vm, task)
-            outcome = _outcome_at(epoch, order, _lost(vm, order))
-        del self._undecided[vm]
-        undecided.decided.set()
-        return outcome
+    async def run(self, vm: Vm, task: Task, destination: VolumeSpec) -> LiveMoveResult:
+        """Have the host move the volume to ``destination``, an empty volume attached to ``vm``."""
+        order = MoveOrder.of(task)
+        if reason := self.why_lost(vm, order):
+            return LiveMoveResult(order.epoch, reason)
+        self.hold_back_fencing(vm)
+        return await self.outcome(vm, task, destination)
+
+    def hold_back_fencing(self, vm: Vm) -> None:
+        """Make the fencing of ``vm`` wait until ``outcome`` has returned."""
+        self._open_moves[vm] = _OpenMove()
+
+    async def outcome(
+        self, vm: Vm, task: Task, destination: VolumeSpec | None = None
+    ) -> LiveMoveResult:
+        """Wait for the outcome of the move. Call ``hold_back_fencing`` first.
+
+        With a ``destination``, it first asks the host to begin. A restarted VRM passes none,
+        because the host may have continued or even finished without it.
+        """
+        order, open_move = MoveOrder.of(task), self._open_moves[vm]
+        result = None
+        with suppress(_FencingWaits), open_move.interruption:
+            if destination is not None:
+                result = await self._ask_host_to_begin(vm, order, destination)
+            while result is None and not self._host_has_lost(vm, order):
+                result = await self._poll_host(vm, task)
+        if result is None:  # the host won't report it any more
+            epoch = await self._ask_home_array(self.home_arrays.give_up, vm, task)
+            result = _result_at(epoch, order, reason_if_failed=_lost_reason(vm, order))
+        del self._open_moves[vm]
+        open_move.decided.set()
+        return result
+
+    # Interventions in a move
 
     async def cancel(self, vm: Vm, order: MoveOrder) -> None:
-        """Request the host to give up, if it has begun. Raises ``Refused`` if it is too late."""
-        if vm in self._undecided:
-            with suppress(AgentUnavailable, NotFound):  # it is repeated until the outcome is known
+        """Ask the host to abandon a move that has begun. Raises ``Refused`` if it is too late."""
+        if vm in self._open_moves:
+            with suppress(AgentUnavailable, NotFound):  # ``_poll_host`` repeats the request
                 await self.hosts.cancel(self._host(order), vm, order)
 
-    def _host(self, order: MoveOrder) -> Host:
-        return self.core.inventory.recorded_host(order.host)
+    async def settle(self, vm: Vm) -> None:
+        """Force a decision on the open move of ``vm``, if any, and wait for it.
 
-    def _is_lost(self, vm: Vm, order: MoveOrder) -> bool:
-        """Return whether the copy of ``vm`` that the order is about has ended."""
-        host = self._host(order)
-        return vm.host is not host or host.has_lost(order.incarnation)
+        Afterwards, the VRM's records say where the VM's volumes are, and the VM can be fenced.
+        """
+        open_move = self._open_moves.get(vm)
+        if open_move is not None:
+            open_move.interruption.interrupt(_FencingWaits())
+            await open_move.decided.wait()
 
-    async def _request(self, vm: Vm, order: MoveOrder, there: VolumeSpec) -> LiveMoveResult | None:
-        """Send the order; return the outcome if the host refuses it."""
+    # Requests to the host and the home array
+
+    async def _ask_host_to_begin(
+        self, vm: Vm, order: MoveOrder, destination: VolumeSpec
+    ) -> LiveMoveResult | None:
+        """Return a result if the host refuses; None if the move has begun, or may have."""
         try:
-            await self.hosts.move(self._host(order), vm, order, there, self.pause_s())
+            await self.hosts.move(self._host(order), vm, order, destination, self.pause_s())
         except AgentUnavailable:
-            return None  # it may have begun: the next session of the host shows that
+            return None  # the request may have arrived; polling shows that once the host is back
         except FusionError as refusal:
             return LiveMoveResult(order.epoch, str(refusal))
         return None
 
-    async def _follow(self, vm: Vm, task: Task) -> LiveMoveResult | None:
-        """Wait for the progress that the host reports; return the outcome if there is one."""
-        order = MoveOrder.of(task)
+    async def _poll_host(self, vm: Vm, task: Task) -> LiveMoveResult | None:
+        """Wait for the host's next progress report; return the result if the move has ended."""
+        order = MoveOrder.of(task)  # read again, because an operator may have cancelled it
         host = self._host(order)
         try:
             if not host.reachable:
                 raise AgentUnavailable(f"host {host.name} is not reporting")
             if order.cancelled:
-                with suppress(Refused):  # too late
+                with suppress(Refused):  # the host is already switching over
                     await self.cancel(vm, order)
             progress = await self.hosts.follow(host, order)
-        except NotFound:  # it never began, or has lost its power
-            epoch = await self._ask_home(self.arbiters.epoch, vm, task)
-            return _outcome_at(epoch, order, f"host {host.name} didn't start the move; try again")
-        except AgentUnavailable as silence:
-            self.core.tasks.set_wait_reason(task, f"waiting: {silence}")
+        except NotFound:  # the host never got the request, or has lost power since
+            epoch = await self._ask_home_array(self.home_arrays.epoch, vm, task)
+            never_began = f"host {host.name} didn't start the move; try again"
+            return _result_at(epoch, order, reason_if_failed=never_began)
+        except AgentUnavailable as unavailable:
+            self.core.tasks.set_wait_reason(task, f"waiting: {unavailable}")
             await self.core.clock.sleep(self.core.interval_s)
             return None
-        self._publish(task, progress)
-        if progress.outcome == pb.IMAGE_ORDER_OUTCOME_UNSPECIFIED:
+        self._show_progress(task, progress)
+        is_running = progress.outcome == pb.IMAGE_ORDER_OUTCOME_UNSPECIFIED
+        if is_running:
             return None
-        epoch = progress.epoch or await self._ask_home(self.arbiters.give_up, vm, task)
-        return _outcome_at(epoch, order, typed_reason(progress.reason, progress.lacks_room))
+        # If the host doesn't report the epoch, the home array has to decide.
+        epoch = progress.epoch or await self._ask_home_array(self.home_arrays.give_up, vm, task)
+        reported_reason = typed_reason(progress.reason, progress.lacks_room)
+        return _result_at(epoch, order, reason_if_failed=reported_reason)
 
-    def _publish(self, task: Task, progress: pb.ImageOrderProgress) -> None:
+    def _show_progress(self, task: Task, progress: pb.ImageOrderProgress) -> None:
         tasks = self.core.tasks
         tasks.set_wait_reason(task, "")
-        if progress.deciding:
+        if progress.deciding:  # the host is switching over, so the task can't be cancelled now
             tasks.lock(task)
         if progress.total_bytes:
-            tasks.raise_progress(task, min(progress.done_bytes / progress.total_bytes, 0.99))
+            copied_share = progress.done_bytes / progress.total_bytes
+            tasks.raise_progress(task, min(copied_share, _MOST_PROGRESS))
         self.longest_pause_s = max(self.longest_pause_s, progress.paused_s)
 
-    async def _ask_home(
-        self, question: Callable[[Vm, MoveOrder], Awaitable[int]], vm: Vm, task: Task
+    async def _ask_home_array(
+        self, request: Callable[[Vm, MoveOrder], Awaitable[int]], vm: Vm, task: Task
     ) -> int:
-        """Return the epoch in the answer of the home array, which is asked until there is one."""
+        """Repeat ``request`` until the home array responds; return the VM's epoch there."""
         while True:
             try:
-                return await question(vm, MoveOrder.of(task))
-            except FusionError as silence:
-                self.core.tasks.set_wait_reason(task, f"waiting for the outcome: {silence}")
+                return await request(vm, MoveOrder.of(task))
+            except FusionError as failure:
+                self.core.tasks.set_wait_reason(task, f"waiting for the outcome: {failure}")
             await self.core.clock.sleep(self.core.interval_s)
 
+    def _host(self, order: MoveOrder) -> Host:
+        return self.core.inventory.recorded_host(order.host)
 
-def _outcome_at(epoch: int, order: MoveOrder, reason: str) -> LiveMoveResult:
-    """Return what ``epoch`` stands for; ``reason`` applies if the volume stays."""
-    return LiveMoveResult(epoch, "" if epoch == order.epoch_moved else reason)
+    def _host_has_lost(self, vm: Vm, order: MoveOrder) -> bool:
+        """Return whether ``vm`` has stopped running on the host that got ``order``."""
+        host = self._host(order)
+        return vm.host is not host or host.has_lost(order.incarnation)
 
 
-def _lost(vm: Vm, order: MoveOrder) -> str:
+def _result_at(epoch: int, order: MoveOrder, reason_if_failed: str) -> LiveMoveResult:
+    """Return the result of a move that has left its VM at ``epoch``."""
+    has_moved = epoch == order.epoch_moved
+    return LiveMoveResult(epoch, "" if has_moved else reason_if_failed)
+
+
+def _lost_reason(vm: Vm, order: MoveOrder) -> str:
     return f"VM {vm.title} stopped or was lost on host {order.host} before the handover"

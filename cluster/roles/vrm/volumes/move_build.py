@@ -10,7 +10,7 @@ from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.volumes.evacuation import Evacuations
 from cluster.roles.vrm.volumes.evacuation_service import EvacuationService
 from cluster.roles.vrm.volumes.live_moves import PAUSE_S, LiveMoves
-from cluster.roles.vrm.volumes.move_clients import MoveArbiters, MoveHosts, RemainsClient
+from cluster.roles.vrm.volumes.move_clients import MoveHomeArrays, MoveHosts, RemainsClient
 from cluster.roles.vrm.volumes.orders import VolumeOrders
 from cluster.runtime.network import Network
 from fusion.spec import LaunchedDatacenter
@@ -28,7 +28,7 @@ def build_live_moves(
     live = LiveMoves(
         core,
         hosts=MoveHosts(core, network=network, seed=datacenter.seed, lost=lost),
-        arbiters=MoveArbiters(network, limit_s=datacenter.renewal_s),
+        home_arrays=MoveHomeArrays(network, limit_s=datacenter.renewal_s),
         pause_s=lambda: PAUSE_S * max(speed(), 1.0),
     )
     core.published.gauge(

@@ -55,7 +55,7 @@ class MoveHosts(AgentClient):
         return await self._ask(host, lambda stub: stub.FollowImageOrder, request)
 
 
-class MoveArbiters(ArrayCalls[StorageArrayStub]):
+class MoveHomeArrays(ArrayCalls[StorageArrayStub]):
     """Requests to the arrays that decide on moves: the home arrays of the VMs before them."""
 
     def __init__(self, network: Network, *, limit_s: float) -> None:

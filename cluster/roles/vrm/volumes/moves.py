@@ -186,7 +186,7 @@ class VolumeMoves:
         else:
             if order.host and found.vm is not None:
                 there = order.placed(found, order.last)
-                epoch, reason = await self.live.carry_out(found.vm, task, there)
+                epoch, reason = await self.live.run(found.vm, task, there)
                 self._decide(found, task, reason, epoch)
             else:
                 self._decide(found, task)
@@ -286,7 +286,7 @@ class VolumeMoves:
             self.core.spawn(self._move_within(found, order, task))
         elif found.vm is not None and not order.decided:
             self._allow_cancelling(found, task)
-            self.live.expect(found.vm)
+            self.live.hold_back_fencing(found.vm)
             self.core.spawn(self._find_out(found, found.vm, task))
         else:
             self.core.spawn(self._finish(found, task))
