@@ -78,7 +78,7 @@ class Clones(Model):
         ),
         "update-on-order": Rule(
             "a restart after the loss of a host gives a clone no new image",
-            "cluster/roles/vrm/vms/starter.py:VmStarter._prepare",
+            "cluster/roles/vrm/vms/starter.py:VmStarter._update_clones",
         ),
     }
     CONFIGS: ClassVar = {"clone": Config()}
