@@ -18,8 +18,9 @@ from tests.support.generated.experiment_run import fault_entry
 from tests.support.generated.findings import Findings
 from tests.support.generated.plans import Plan
 
+_ALL_RUNNING = "vms_running_share >= 100%"
 #: None of these changes with the mere duration.
-_HYPOTHESES = ("vms_running_share >= 100%", "hosts_faulty == 0")
+_HYPOTHESES = (_ALL_RUNNING, "hosts_faulty == 0")
 _EXPECTATIONS = ("alarms of host.dead == 0", "failovers == 0", "rto_s <= 5s")
 
 #: Faults that strike by chance, so that no time is long enough for them.
@@ -39,6 +40,8 @@ def check_longer_run(plan: Plan, findings: Findings, folder: Path) -> None:
     fault.pop("lasts", None)
     short_s = _FAULT_AT_S + max(faults[-1].after_s, 0.5)
     conditions = [*_HYPOTHESES, *_EXPECTATIONS]
+    if any("hibernation" in vm for vm in plan.file.get("vms", ())):
+        conditions.remove(_ALL_RUNNING)  # a hibernation plan stops VMs without any fault
     try:
         loaded = _load(folder, fault, short_s, conditions)
     except InvalidInput as refusal:
