@@ -123,7 +123,7 @@ class ServiceBounds:
                     # A takeover that began before a save goes on after the resume.
                     latest_s = max(from_s, self._truth.resumed_s)
                     periods.append((from_s, min(to_s, latest_s + group.takeover_s)))
-        periods += self._unconfirmed_returns(periods)
+        periods += self._unconfirmed_returns(periods) + self._blocked_senders()
         delays = disturbed(self._truth, DELAYING, self._may_delay)
         return widened(periods, INTERVAL_S, retry_s(self._truth)) + delays
 
@@ -165,12 +165,19 @@ class ServiceBounds:
         is_between_hosts = hosts.issuperset((*fault.targets, *fault.parameters.peers))
         return not (is_between_hosts and fault.parameters.planes == ("service",))
 
+    @property
+    def _senders(self) -> set[str]:
+        names, traffic = {group.over for group in self.groups}, self._truth.world.datacenter.traffic
+        return {it.sender for it in traffic.requests if it.traffic in names}
+
+    def _blocked_senders(self) -> list[Period]:
+        """Return when a sender works, but its own port keeps its requests from arriving."""
+        senders = self._senders
+        return self._truth.periods(lambda it: not senders.isdisjoint(it.working - it.reachable))
+
     def _unconfirmed_returns(self, outages: list[Period]) -> list[Period]:
         """An outage that senders have noticed lasts until a sender can get an answer."""
-        truth, names = self._truth, {group.over for group in self.groups}
-        senders = {
-            it.sender for it in truth.world.datacenter.traffic.requests if it.traffic in names
-        }
+        truth, senders = self._truth, self._senders
         if not senders:
             return []
         away = truth.periods(lambda guests: senders.isdisjoint(guests.reachable - guests.elsewhere))

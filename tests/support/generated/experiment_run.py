@@ -135,6 +135,9 @@ def _compare_views(
     if truth.changed_s > span[1] - notice_s(truth):
         findings.refused["report.lost"] = "a guest changed just before the end; views may lag"
         return
+    if any(row["since_s"] > span[1] for row in readings[1].rows.values()):
+        findings.refused["report.lost"] = "a service changed while the report awaited requests"
+        return
     before, after = map(Reading.lost_at, readings, span)
     lost = {name: after[name] - before[name] for name in after}
     for it in run.services:
