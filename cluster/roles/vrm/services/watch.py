@@ -109,7 +109,9 @@ class ServiceWatch:
             return True
         if any(each.is_launching for each in states):  # time does not count until that has ended
             return True
-        vms = map(self._core.inventory.known_vm, self._awaited)
+        # An outage in a saved state goes on until its restarted VMs have responded.
+        silent = (vm for each in states for vm in each.silent)
+        vms = map(self._core.inventory.known_vm, {*self._awaited, *silent})
         return any(vm is not None and vm.works for vm in vms)
 
     def states(self) -> Mapping[str, ServiceState]:
