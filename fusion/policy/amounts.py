@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.memory_settings import memory_limit_share, memory_setting
+from fusion.policy.vcpu_limits import ROUNDING_VCPUS
 from fusion.spec import ClusterSpec, HostSpec
 from fusion.units import distinct_sizes, format_count, format_mhz, format_size
 
@@ -117,7 +118,7 @@ AMOUNTS = (
         _numbers,
         lambda count: format_count(math.ceil(round(count, 6)), "vCPU"),
         "raise vcpus_per_core",
-        1e-6,
+        ROUNDING_VCPUS,
     ),
     Amount(
         "unreserved CPU",

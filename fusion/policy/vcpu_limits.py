@@ -9,6 +9,9 @@ import numpy as np
 from fusion.arrays import Floats
 from fusion.spec import HostSpec
 
+#: Allowance for the rounding of a fractional ``vcpus_per_core``.
+ROUNDING_VCPUS = 1e-6
+
 
 def most_vcpus(hosts: Iterable[HostSpec]) -> Floats | None:
     """Return the most vCPUs for the VMs of each host ``[H]``, None if no host has a limit."""

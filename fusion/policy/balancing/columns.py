@@ -55,8 +55,10 @@ def with_taken(hosts: HostColumns, vms: VmColumns, rows: Ints, taking: Bools) ->
         return hosts
     rows, count = rows[taking], len(hosts.names)
     taken_bytes = sums(rows, vms.memory_bytes[taking], count).astype(np.int64)
+    taken_vcpus = sums(rows, vms.vcpus[taking], count)
     return replace(
         hosts,
+        most_vcpus=None if hosts.most_vcpus is None else hosts.most_vcpus - taken_vcpus,
         leaving_bytes=hosts.leaving_bytes + taken_bytes,
         leaving_mhz=hosts.leaving_mhz + sums(rows, vms.reservation_mhz[taking], count),
     )

@@ -27,6 +27,7 @@ from fusion.policy.balancing.settings import Automation, Criterion, RuleKind, Vm
 from fusion.policy.balancing.state import ClusterState, Reason, Switch
 from fusion.policy.placement import ROUNDING_MHZ
 from fusion.policy.rules import matches
+from fusion.policy.vcpu_limits import ROUNDING_VCPUS
 
 #: Rows that each criterion balances.
 LOADS = {
@@ -116,6 +117,8 @@ class Draft:
         self.most[MEMORY] = hosts.memory_bytes - hosts.leaving_bytes
         self.most[RESERVATION] = hosts.cpu_mhz - hosts.leaving_mhz + ROUNDING_MHZ
         self.most[RESERVED_MEMORY] = hosts.frames_bytes
+        if hosts.most_vcpus is not None:
+            self.most[VCPUS] = hosts.most_vcpus + ROUNDING_VCPUS
         self.costs = CostModel(
             self.capacity,
             thread_mhz=state.threads * cpu_mhz / cores,

@@ -23,8 +23,9 @@ class HostColumns:
     shares of its capacity, sampled at equal intervals, the latest last; 0 while it was off. VMs
     that migrate still take ``leaving_bytes`` of the memory and ``leaving_mhz`` of the reservations
     of their sources, and so do standbys of protected VMs on their hosts. VMs can reserve
-    ``frames_bytes`` of memory, which may be less than ``memory_bytes``. ``disks`` has the hosts
-    that stay on for their disks, by name, each with what is on these.
+    ``frames_bytes`` of memory, which may be less than ``memory_bytes``. ``most_vcpus`` is what
+    ``vcpus_per_core`` allows beside leaving VMs and standbys; None without such a limit. ``disks``
+    has the hosts that stay on for their disks, by name, each with what is on these.
     """
 
     names: tuple[str, ...]
@@ -42,6 +43,7 @@ class HostColumns:
     leaving_mhz: Floats = field(default_factory=lambda: np.zeros(0))
     frames_bytes: Floats = field(default_factory=lambda: np.zeros(0))
     disks: Mapping[str, str] = field(default_factory=dict)
+    most_vcpus: Floats | None = None
 
     def __post_init__(self) -> None:
         for name in ("booting", "off", "leaving_bytes", "leaving_mhz"):

@@ -32,6 +32,7 @@ from fusion.policy.balancing.state import ClusterState, HostColumns, VmColumns
 from fusion.policy.migration_checks import can_ever_migrate
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.rules import NOWHERE, Tenancy
+from fusion.policy.vcpu_limits import most_vcpus
 from fusion.spec import Placement
 from fusion.studies.decisions.heartbeats import Heartbeats
 from fusion.studies.estate import NO_HOST, Estate
@@ -120,6 +121,7 @@ class _Cluster:
         self._lacking = False
         self._standby = np.zeros(len(self._rows), dtype=np.bool_)
         self._kind = estate.host_kind[self._rows]
+        self._most_vcpus = most_vcpus(estate.host_kinds)
         self._up_s = np.full(len(self._rows), math.inf)  # when hosts that were switched on are up
         #: VMs, their former hosts, and the last sample before they had left; infinite before.
         self._left: list[tuple[int, int, float]] = []
@@ -304,6 +306,7 @@ class _Cluster:
             booting=booting,
             off=~on & ~booting & ~standby,
             disks=self._estate.disk_hosts,
+            most_vcpus=None if self._most_vcpus is None else self._most_vcpus[kind],
         )
         return with_taken(columns, vms, source, vms.host != source)
 

@@ -111,6 +111,13 @@ def test_hosts_go_off_below_the_threshold_if_the_others_bear_their_vms(
     assert switched(switch_off, draft_of(states, *vms, balancing=settings)) == off
 
 
+@pytest.mark.parametrize(("most_vcpus", "off"), [(4.0, [1]), (3.9, [])])
+def test_a_host_stays_on_if_its_vms_would_exceed_the_vcpu_limit_elsewhere(most_vcpus, off):
+    state = draft_of("open open", Vm(0, 1), Vm(1, 1)).state
+    hosts = replace(state.hosts, most_vcpus=np.full(2, most_vcpus))
+    assert switched(switch_off, Draft(replace(state, hosts=hosts))) == off
+
+
 @pytest.mark.parametrize(
     "limit", [{"spares": 1}, {"moves": 1}, {"power": PowerSettings(least_hosts=2)}]
 )
