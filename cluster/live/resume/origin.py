@@ -7,7 +7,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from cluster.files.datacenter import load
+from cluster.files.datacenter.content import has_base
 from cluster.files.datacenter.loader import is_path, scenarios
+from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.reading.sources import read_source
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter.schema.present import present_date
 from cluster.files.saved_states.folder import MANIFEST, SavedState, read_manifest, read_state
 from cluster.files.saved_states.manifest import LaunchInputs
@@ -20,6 +24,7 @@ from cluster.live.run.run_folder import is_run, last_launched
 from cluster.live.run.run_state import home
 from cluster.live.run.saved_datacenter import file_of
 from cluster.roles.resume import preparation
+from cluster.system import shell
 from cluster.system.file_names import has_separator
 from fusion.base.names import suggestion
 from fusion.base.time_status import check_new_speed
@@ -66,7 +71,11 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
     if datasets not in (None, Path(os.environ.get("FUSION_DATASETS", ""))) and not is_file:
         raise Refused("--datasets: a saved state already includes its traces; remove the option")
     began = present_date()
-    written = load(source, datasets=datasets) if is_file else None
+    try:
+        written = load(source, datasets=datasets) if is_file else None
+    except DatacenterFileError as error:
+        hints = _hints_without_base(source, state, known)
+        raise DatacenterFileError([*error.mistakes, *hints], error.located) from error
     name = written.name if written is not None else source or _only(known)
     if origin is None:
         origin = _read(_folder_of(name, state, known))
@@ -82,6 +91,35 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
     preparation.check_single_site(origin.datacenter)
     check_policies(origin.datacenter)
     return origin
+
+
+def _hints_without_base(source: str, state: str, known: list[str]) -> list[str]:
+    """Return the way to resume without the file ``source``, if that file depends on a base."""
+    try:
+        tree, _ = document.parse(read_source(source).text, source)
+    except DatacenterFileError:
+        return []
+    if not (isinstance(tree, dict) and has_base(tree)):
+        return []
+    if _is_folder(state):
+        names = known
+    elif "datacenter" in tree:
+        names = [name for name in known if name == tree["datacenter"]]
+    else:
+        names = [name for name in known if _was_launched_from(source, name, state)]
+    name = names[0] if len(names) == 1 else "NAME"
+    command = shell.join(["fusion", "up", name, "--resume", *(["--state", state] if state else [])])
+    return [f"to resume the datacenter as it was, without {source} and its base: {command}"]
+
+
+def _was_launched_from(source: str, datacenter: str, state: str) -> bool:
+    """Return whether ``datacenter`` can be resumed, and was launched from the file ``source``."""
+    try:
+        origin = _read(_folder_of(datacenter, state, [datacenter]))
+    except FusionError:
+        return False
+    file = next(iter(origin.inputs.source), None)  # its bases follow
+    return file is not None and Path(file).resolve() == Path(source).resolve()
 
 
 def _is_folder(state: str) -> bool:

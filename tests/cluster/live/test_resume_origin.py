@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import sqlite3
 from contextlib import closing
 from dataclasses import replace
@@ -36,7 +37,7 @@ from cluster.live.timing.page import TimePage
 from cluster.simulated.world.saved_states import WorldState
 from cluster.system.machine import boot_identity
 from cluster.tools.live_replay.record import read_live_record
-from fusion.errors import FusionError, NotFound, Refused
+from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from tests.released.interfaces import SMALL
 from tests.support.worlds.site import site
 
@@ -187,6 +188,48 @@ def test_a_file_is_resumed_only_with_the_base_of_its_launch() -> None:
     base.write_text(base.read_text().replace("count: 3, vcpus", "count: 4, vcpus"))
     with pytest.raises(Refused, match="or its base has changed"):
         find_origin("small.yaml", "")
+
+
+def launched_with_two_bases() -> Path:
+    """Return the run of a file that has its datacenter's name from its lowest base."""
+    Path("small.yaml").rename("estate.yaml")
+    Path("middle.yaml").write_text("base: estate.yaml")
+    Path("small.yaml").write_text("base: middle.yaml")
+    return ended_run(1)
+
+
+@pytest.mark.parametrize("base", ["middle.yaml", "estate.yaml"])
+@pytest.mark.parametrize("content", [None, b"\0\xff", b"hosts: [", b"- a list", b"colour: red"])
+def test_a_resume_without_a_usable_base_suggests_the_name(base: str, content: bytes | None) -> None:
+    folder = launched_with_two_bases()
+    Path(base).unlink()
+    if content is not None:
+        Path(base).write_bytes(content)
+    with pytest.raises(InvalidInput, match=rf"(?s){base}.*: fusion up small --resume$"):
+        find_origin("small.yaml", "")
+    assert find_origin("small", "").folder == folder
+    with pytest.raises(InvalidInput) as plain:
+        load("small.yaml")
+    assert "--resume" not in str(plain.value)
+
+
+@pytest.mark.parametrize(
+    ("own_keys", "state", "arguments"),
+    [
+        ("", "", "NAME --resume"),
+        ("datacenter: small", "", "small --resume"),
+        ("datacenter: small", "old", "small --resume --state old"),
+        ("datacenter: other", "", "NAME --resume"),
+        ("", "./copy", "small --resume --state ./copy"),
+    ],
+)
+def test_the_hint_for_another_file_names_only_its_own_datacenter(
+    own_keys: str, state: str, arguments: str
+) -> None:
+    shutil.copytree(saved(ended_run(1), "old"), "copy")
+    Path("other.yaml").write_text(f"base: missing.yaml\n{own_keys}")
+    with pytest.raises(InvalidInput, match=f": fusion up {arguments}$"):
+        find_origin("other.yaml", state)
 
 
 def test_a_missing_policy_is_refused(tmp_path: Path) -> None:
