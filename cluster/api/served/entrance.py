@@ -28,6 +28,10 @@ Listener = Callable[[Answer], None]
 #: Emulated time that passes at once, also in a pause, while a party waits for others to answer.
 _ANSWER_S = 0.1
 
+#: A fault that has begun isn't taken back if its caller gives up. So in a pause this call gets the
+#: time that the fault needs to take effect, such as a heartbeat interval for a port change.
+_START_FAULT, _FAULT_S = "/fusion.v1.Faults/StartFault", 600.0
+
 
 class _Question(NamedTuple):
     head: CallHead
@@ -48,7 +52,7 @@ class SiteEntrance:
         self.site = site
         self._numbers = count(-1, -1)  # those of the simulation are positive
         self._waiting: dict[int, _Question] = {}
-        self._asks_others: dict[int, bool] = {}  # of calls whose messages have not ended
+        self._granted_s: dict[int, float] = {}  # of calls whose messages have not ended
         simulation.stepped.follow(self._ask_again)
 
     def hangs(self, party: str) -> bool:
@@ -74,10 +78,12 @@ class SiteEntrance:
                     listener,
                 )
                 waits = method.server_streaming or method.name.startswith("Wait")
-                asks_others = not (waits or self.hangs(head.party))
+                granted_s = 0.0 if waits or self.hangs(head.party) else _ANSWER_S
+                if self.pacer.paused and head.method == _START_FAULT:
+                    granted_s = _FAULT_S
                 if first is None:
-                    self._asks_others[number] = asks_others
-                self._take(number, asks_others=asks_others and first is not None)
+                    self._granted_s[number] = granted_s
+                self._take(number, 0.0 if first is None else granted_s)
                 return number
         except Closed as closed:
             listener(failure(grpc.StatusCode.UNAVAILABLE, str(closed)))
@@ -86,20 +92,21 @@ class SiteEntrance:
     def send(self, call: int, message: bytes | None) -> None:
         with suppress(Closed), self.simulation.turn():
             self.simulation.send(call, message)
-            self._take(call, asks_others=message is None and self._asks_others.pop(call, False))
+            self._take(call, self._granted_s.pop(call, 0.0) if message is None else 0.0)
 
     def cancel(self, call: int) -> None:
         """End a call with the next step of the pacer. This never waits."""
         self._waiting.pop(call, None)
-        self._asks_others.pop(call, None)
+        self._granted_s.pop(call, None)
         self.simulation.cancel(call)
 
-    def _take(self, call: int, *, asks_others: bool) -> None:
+    def _take(self, call: int, granted_s: float) -> None:
+        """Take the due steps, and let up to ``granted_s`` pass until ``call`` is answered."""
         simulation = self.simulation
-        until_s = simulation.now() + _ANSWER_S
+        until_s = simulation.now() + granted_s
         simulation.pace(simulation.now())
-        while asks_others and simulation.is_open(call) and simulation.now() < until_s:
-            simulation.pace(until_s)
+        while simulation.is_open(call) and simulation.now() < until_s:
+            simulation.pace(min(simulation.now() + _ANSWER_S, until_s))
 
     def _ask_again(self) -> None:
         for number, question in list(self._waiting.items()):

@@ -295,6 +295,19 @@ def test_commands_find_it_and_cannot_end_its_program(paused, told):
         assert resumed.vms["web-2"].state == "stopped"
 
 
+def test_a_port_fault_takes_effect_in_a_pause(told):
+
+    networks = {"port_groups": [{"name": "web", "vlan": 10}]}
+    vms = [{"name": "web-1", **VM, "nics": [{"port_group": "web"}]}]
+    with Datacenter.simulate(FILE | {"networks": networks, "vms": vms}) as dc:
+        dc.time.pause()
+        dc.serve_commands()
+        before_s = dc.now
+        assert told("chaos inject wrong_vlan web-1 --vlan 20")["acting"]
+        assert dc.time.paused
+        assert dc.now - before_s < 1.2  # a heartbeat interval
+
+
 def test_a_connection_gets_the_addresses_or_the_remedy(paused):
     paused.serve_commands()
     with Datacenter.connect("small") as connected:
