@@ -308,6 +308,19 @@ def test_a_port_fault_takes_effect_in_a_pause(told):
         assert dc.now - before_s < 1.2  # a heartbeat interval
 
 
+def test_an_isolated_host_and_its_vms_are_shown_in_a_pause(told):
+    storage = {"arrays": [{"name": "san", "datastores": [{"name": "one", "capacity": "1TiB"}]}]}
+    with Datacenter.simulate(FILE | {"storage": storage}) as dc:
+        dc.time.pause()
+        dc.serve_commands()
+        host = dc.hosts[dc.vms["web-1"].host]
+        dc.fault("partition", host.name, planes=["management"])
+        dc.wait_until(lambda: host.state == "isolated")
+        assert told(f"host show {host.name}")["state"] == "isolated"
+        assert told("vm show web-1")["memory_shared_bytes"] is None
+        assert "is not responding" in told(f"host memory {host.name}", 2)
+
+
 def test_a_connection_gets_the_addresses_or_the_remedy(paused):
     paused.serve_commands()
     with Datacenter.connect("small") as connected:
