@@ -18,6 +18,7 @@ from cluster.roles.agent.networks.host_flows import HostFlows
 from cluster.roles.agent.networks.message_batches import MessageBatches
 from cluster.roles.agent.networks.parts import NetworkContext, NetworkPart
 from cluster.rpc.v1 import network_pb2 as pb
+from cluster.runtime.quiet import SkipConditions
 from fusion.arrays import Bools, Codes, Floats, Ints
 from fusion.fleet.view import CODE_OF, FleetView
 from fusion.networks.shaping.bulk import BulkTraffic
@@ -87,6 +88,7 @@ class PortRates(NetworkPart):
         self._offers: list[Offers] = []  # of other processes, to be applied
         self._published: Division | None = None  # whose offers the other processes have
         self._ready_s = -math.inf  # instant from which changes can be applied
+        self._only_locates = False  # the timer is set only for a request for locations
         figures = BulkFigures(context.host_group, self._traffic, self._uplinks, self._advance)
         self._figures = figures
         #: See ``BulkFigures``.
@@ -100,6 +102,11 @@ class PortRates(NetworkPart):
 
     def keep_running(self) -> None:
         self._context.background.keep_running("sharing bandwidth", self._timer.run)
+
+    def add_skip_conditions(self, conditions: SkipConditions) -> None:
+        """Let requests for locations be delayed: they go on for as long as a receiver is down."""
+        if self._only_locates:
+            conditions.rescheduled.append(self._timer)
 
     # Messages
 
@@ -216,13 +223,16 @@ class PortRates(NetworkPart):
         now_s = self._clock.now()
         self._advance()
         changed = self._outdated or self._offers or self._traffic.division() is not self._published
+        self._only_locates = False
         if changed and now_s < self._ready_s:
             return self._ready_s
         if changed:
             self._ready_s = now_s + GAP_S
             self._apply_changes()
         request_s = self._transfers.locate_missing(now_s)
-        return min(self._traffic.next_change() + GAP_S, request_s)
+        change_s = self._traffic.next_change() + GAP_S
+        self._only_locates = math.isinf(change_s)
+        return min(change_s, request_s)
 
     def _apply_changes(self) -> None:
         if self._offers:

@@ -171,6 +171,18 @@ def test_a_trial_does_not_wait_for_a_vm_that_nothing_starts(
     assert max(quick_s, exact_s) < 2 * LASTS_S
 
 
+def test_a_transfer_to_a_vm_that_is_down_does_not_cut_a_trial_short(tmp_path: Path) -> None:
+    backup = """\
+  - {name: app, flavour: small, initial_host: h1, nics: [{port_group: lan}]}
+  - {name: vault, flavour: small, initial_host: h2, ha: false, nics: [{port_group: lan}]}
+networks: {port_groups: [{name: lan, vlan: 10}]}
+traffic: [{name: backup, kind: bulk, from: app, to: vault, rate: 1Gbit/s}]
+services: [{name: shop, needs: [{any: app}]}]
+"""
+    result, _, _ = _try(_load(tmp_path, DESIGN + backup), "host h2 dies", TrialMethod.SPARED)
+    assert not result.unfinished
+
+
 def test_a_repair_waits_for_the_takeover_of_a_service(tmp_path: Path) -> None:
     pair = """\
   - {name: first, flavour: small, initial_host: h1, ha: false}
