@@ -142,7 +142,7 @@ class PairKeeper:
             if (settings := pair.vm.spec.fault_tolerance) is not None:
                 conditions.intervals_s |= {settings.interval_s, settings.timeout_s}
             is_settled = pair.phase == PROTECTED or pair.is_alone
-            if not is_settled and (pair.under_way or pair.failed):
+            if not is_settled and (pair.under_way or pair.backs_off):
                 conditions.busy_with(f"VM {pair.vm.name} is getting a standby")
             starved_for_s = self.core.clock.now() - self._starved_since_s.get(pair, -math.inf)
             if starved_for_s <= 2 * self.lease_s:
@@ -218,7 +218,7 @@ class PairKeeper:
                 if lasted_s > longest_backoff_s:
                     backoff_s = self.core.interval_s
                 if pair.failed and vm.spec.fault_tolerance is not None:
-                    await self._wait_to_retry(vm, backoff_s)
+                    await self._wait_to_retry(pair, backoff_s)
                     backoff_s = min(2 * backoff_s, longest_backoff_s)
             elif vm.spec.fault_tolerance is None or vm.deleted:
                 break
@@ -708,9 +708,10 @@ class PairKeeper:
             self.core.events.emit_about(vm, Severity.WARNING, "vm.unprotected", message)
         self.core.pairs.set_phase(pair, WAITING, self.core.clock.now(), reason)
 
-    async def _wait_to_retry(self, vm: Vm, backoff_s: float) -> None:
+    async def _wait_to_retry(self, pair: Pair, backoff_s: float) -> None:
         """Wait until the next pair may begin, or an operator has changed what is wanted."""
-        settings = vm.spec.fault_tolerance
+        vm, settings = pair.vm, pair.vm.spec.fault_tolerance
+        pair.backs_off = True
         until_s = self.core.clock.now() + backoff_s
         while (
             vm.spec.fault_tolerance is settings
@@ -718,6 +719,7 @@ class PairKeeper:
             and self.core.clock.now() < until_s
         ):
             await self._sleep_one_interval()
+        pair.backs_off = False
 
     async def _sleep_one_interval(self) -> None:
         await self.core.clock.sleep(self.core.interval_s)

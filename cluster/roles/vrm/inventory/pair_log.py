@@ -77,6 +77,7 @@ class Pair:
     stranded_s: float = math.inf  # since when ``storage_fault: restart`` applies to the standby
     beginning: Interruption = field(default_factory=Interruption)  # of the request to the primary
     failed: dict[Host, None] = field(default_factory=dict)  # standbys since the last success
+    backs_off: bool = False  # it waits before the next attempt, since a standby has failed
     phase: agent_pb2.PairPhase.ValueType = agent_pb2.PAIR_PHASE_UNSPECIFIED
     reason: str = ""  # why the VM is not protected
     figures: agent_pb2.PairFigures = field(default_factory=agent_pb2.PairFigures)

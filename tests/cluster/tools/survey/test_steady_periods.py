@@ -179,7 +179,13 @@ networks: {port_groups: [{name: lan, vlan: 10}]}
 traffic: [{name: backup, kind: bulk, from: app, to: vault, rate: 1Gbit/s}]
 services: [{name: shop, needs: [{any: app}]}]
 """
-    result, _, _ = _try(_load(tmp_path, DESIGN + backup), "host h2 dies", TrialMethod.SPARED)
+    result, _, _ = _try(_load(tmp_path, DESIGN + backup), "host h2 dies", TrialMethod.ELIDED)
+    assert not result.unfinished
+
+
+def test_a_vm_without_a_host_for_its_standby_does_not_cut_a_trial_short(tmp_path: Path) -> None:
+    pay = "  - {name: pay, vcpus: 1, memory: 1GiB, initial_host: h1, fault_tolerance: true}"
+    result, _, _ = _try(_load(tmp_path, DESIGN + pay), "host h2 dies", TrialMethod.ELIDED)
     assert not result.unfinished
 
 
