@@ -410,9 +410,13 @@ def _continued(outage: Outage, from_s: float, to_s: float) -> Outage:
 
 
 def _silent(run: Run, at_s: float) -> frozenset[str]:
-    """Return the VMs for which any client or other VM has a gap in the answers at ``at_s``."""
+    """Return the VMs for which any client or other VM has a gap in the answers at ``at_s``.
+
+    The gap of a sender that is down itself says nothing about its receiver.
+    """
+    down = {outage.vm for outage in run.guest_outages if outage.from_s <= at_s <= outage.to_s}
     asked = [(client.vm, client.gaps) for client in run.clients]
-    asked += [(pair.receiver, pair.gaps) for pair in run.traffic]
+    asked += [(pair.receiver, pair.gaps) for pair in run.traffic if pair.sender not in down]
     return frozenset(
         vm for vm, gaps in asked if any(from_s <= at_s <= to_s for from_s, to_s in gaps)
     )

@@ -1,10 +1,20 @@
 """Results of trials, from the evidence of their runs."""
 
+import math
+
 import pytest
 
 from cluster.tools.survey.analysis.failures import Failure, Part
 from cluster.tools.survey.analysis.harm import Case, TrialResult
-from fusion.chaos.experiment.evidence import UNDER_WAY, Measurement, ObservedFailover, Run
+from fusion.availability.guest_record.entries import DownCause
+from fusion.availability.guest_record.outages import GuestOutage, OutageStep
+from fusion.chaos.experiment.evidence import (
+    UNDER_WAY,
+    Measurement,
+    ObservedFailover,
+    Run,
+    TrafficResult,
+)
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import FaultKind
 
@@ -38,3 +48,12 @@ def test_a_failover_that_begins_after_the_end_does_not_count(began_s, count):
     run = Run((Measurement(30.0, {}),), {}, recoveries=(failover,))
     case = Case.of(Failure(Part("host", "h1"), "dies", FaultKind.HOST_CRASH, Selector()), 60.0)
     assert len(TrialResult.of(case, run).recoveries) == count
+
+
+@pytest.mark.parametrize(("frozen", "silent"), [("web", set()), ("other", {"db"})])
+def test_the_gap_of_a_frozen_sender_does_not_make_its_receiver_silent(frozen, silent):
+    pair = TrafficResult("sql", "web", "db", 9, 9, 80.0, ((10.0, math.inf),))
+    outage = GuestOutage(frozen, (OutageStep(10.0, DownCause.LEASE_ENDED, "h1"),))
+    run = Run((Measurement(90.0, {}),), {}, traffic=(pair,), guest_outages=(outage,))
+    case = Case.of(Failure(Part("host", "h1"), "dies", FaultKind.HOST_CRASH, Selector()), 60.0)
+    assert TrialResult.of(case, run).silent == silent
