@@ -100,6 +100,13 @@ class NetworkFaults:
         near = [fault for fault in faults if not other_hosts.issuperset(fault.targets)]
         return near or [fault for fault in faults if self._needs_other_hosts(vm, fault)]
 
+    def has_delayed_ports(self, fault: InjectedFault, vm: str, until_s: float) -> bool:
+        """Return whether ``vm`` came to a host with ``late_ports`` before ``until_s``."""
+        return fault.kind == FaultKind.LATE_PORTS and any(
+            place.host in fault.targets and fault.from_s <= place.from_s < until_s
+            for place in self._facts.places.get(vm, ())
+        )
+
     def _needs_other_hosts(self, vm: str, fault: InjectedFault) -> bool:
         affects_storage = not fault.planes or "storage" in fault.planes
         return vm in self._with_partners or (affects_storage and vm in self._on_pools)

@@ -261,6 +261,7 @@ class VmWaits:
             began_together = abs(fault.from_s - silence.from_s) <= slack_s
             ended_together = not silence.is_open and abs(fault.to_s - silence.to_s) <= slack_s
             is_direct = not names.isdisjoint(fault.targets)
+            is_direct |= self._network_faults.has_delayed_ports(fault, silence.vm, silence.to_s)
             covers = fault.from_s <= silence.from_s and silence.to_s <= fault.to_s
             fits = (
                 began_together or ended_together or is_direct or (covers and fault.is_intermittent)

@@ -3,7 +3,9 @@
 import pytest
 
 from cluster import Datacenter
+from tests.simulated.outage_accounts.labs import SHOP
 from tests.support.availability.cold_starts import HOSTS, estate, lasting_causes, vm
+from tests.support.experiments.lab_experiments import WITH_PORT
 
 LOCAL = {"storage": {"local": [{"name": "ssd", "hosts": "h*", "capacity": "1TiB"}]}}
 
@@ -130,3 +132,15 @@ def test_a_vm_with_local_copies_is_promised_nothing_while_no_array_gives_a_verdi
         assert account(dc).returns_s is None
         [promised_s, *_], real_s = promises_and_return(dc, "app", from_s=50)
         assert promised_s == pytest.approx(real_s, abs=4)
+
+
+def test_late_ports_explain_the_silence_after_a_migration():
+    with Datacenter.simulate(SHOP | WITH_PORT) as dc:
+        dc.fault("late_ports", "h2", delay="20s")
+        dc.run(10)
+        dc.vms["db"].migrate("h2")
+        dc.run(10)
+        assert account(dc).awaited[0].cause == "no-network"
+        dc.run(30)
+        assert account(dc).lost_s == pytest.approx(20, abs=2)
+        assert account(dc).unexplained_s == 0

@@ -12,6 +12,10 @@ HOSTS = {"name": "h{}", "count": 3, "cores": 8, "memory": "32GiB"}
 DB = {"name": "db", "vcpus": 1, "memory": "2GiB", "initial_host": "h1", "boot": "5s"}
 LAB = {"datacenter": "lab", "hosts": [HOSTS], "vms": [DB]}
 CLIENT = {"clients": [{"vms": "db", "every": "1s"}]}
+WITH_PORT = {
+    "networks": {"port_groups": [{"name": "lan", "vlan": 10}]},
+    "vms": [DB | {"nics": [{"port_group": "lan"}]}],
+}
 VSPHERE = {"platform": "vsphere"}
 PROXMOX = {"platform": "proxmox"}
 POOL = {"storage": {"pools": [{"name": "tank", "like": "ceph", "hosts": "h*", "disks": "1TiB"}]}}
