@@ -106,7 +106,9 @@ def _takeover_columns(rows: Sequence[Row]) -> list[Column]:
 
 
 def _columns(rows: Sequence[Row], accounts: Accounts) -> list[Column]:
-    losses = ((row["vm_name"], row["detected_s"] or 0.0) for row in rows)
+    losses = (
+        (row["vm_name"], row["down_since_s"] or 0.0, row["detected_s"] or 0.0) for row in rows
+    )
     causes = causes_of_outages(accounts.accounts, losses)
     return [
         Column("#", [str(row["number"]) for row in rows], right=True, dispensable=6),

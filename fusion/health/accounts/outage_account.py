@@ -51,6 +51,13 @@ class Phase:
         """The VM for which the need waited; empty for a split."""
         return self.wait.vm
 
+    def since(self, at_s: float) -> Phase:
+        """Return its part from ``at_s`` on. It has to end after that."""
+        if at_s <= self.from_s:
+            return self
+        share = self.lost_s / (self.to_s - self.from_s)
+        return replace(self, from_s=at_s, lost_s=share * (self.to_s - at_s))
+
 
 @dataclass(frozen=True, slots=True)
 class OutageAccount:
@@ -79,6 +86,10 @@ class OutageAccount:
     def returns_s(self) -> float:
         """Expected end of its open outage; infinite if it has none, or if no timer ends it."""
         return expected_return_s(self.awaited)
+
+    def since(self, at_s: float) -> OutageAccount:
+        """Return its part from ``at_s`` on."""
+        return replace(self, phases=tuple(it.since(at_s) for it in self.phases if it.to_s > at_s))
 
     def outages(self) -> list[OutageAccount]:
         """Return an account for each uninterrupted outage, the oldest first."""

@@ -112,17 +112,18 @@ def format_causes(account: OutageAccount, *, with_details: bool = True) -> str:
 
 
 def causes_of_outages(
-    accounts: Iterable[OutageAccount], failovers: Iterable[tuple[str, float]]
+    accounts: Iterable[OutageAccount], failovers: Iterable[tuple[str, float, float]]
 ) -> list[str]:
     """Return the causes of the outage in which each VM failed over; empty where it has none.
 
-    ``failovers`` have the name of a VM and the instant at which the VRM detected its loss.
+    ``failovers`` have the name of a VM, the instant of its loss, and the instant at which the VRM
+    detected that. Downtime from before the loss, such as by a closed port, is left out.
     """
     outages_of = {it.name: it.outages() for it in accounts if it.kind is AccountKind.VM}
     found = []
-    for vm, detected_s in failovers:
+    for vm, down_since_s, detected_s in failovers:
         begun = [it for it in outages_of.get(vm, ()) if it.phases[0].from_s <= detected_s]
-        found.append(format_causes(begun[-1]) if begun else "")
+        found.append(format_causes(begun[-1].since(down_since_s)) if begun else "")
     return found
 
 

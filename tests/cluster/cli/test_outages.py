@@ -5,7 +5,7 @@ import re
 import pytest
 
 from cluster import Datacenter
-from tests.support.experiments.lab_experiments import LAB
+from tests.support.experiments.lab_experiments import LAB, WITH_PORT
 
 SERVICES = [
     {"name": "shop", "needs": [{"all": "db"}], "objective": "99.9%"},
@@ -55,3 +55,19 @@ def test_a_service_shows_where_its_seconds_went(dc, fusion):
     assert document["accounts"][0]["lost_s"] == pytest.approx(document["lost_s"])
     assert fusion("status", "--json").document["accounts"] == []
     assert fusion("service", "show", "shpo").code == 2
+
+
+def test_a_failover_leaves_out_downtime_from_before_it(tmp_path, monkeypatch, fusion):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path))
+    monkeypatch.setenv("COLUMNS", "200")
+    with Datacenter.simulate(LAB | WITH_PORT | {"services": SERVICES}, seed=1) as dc:
+        dc.time.pause()
+        dc.serve_commands()
+        with dc.fault("closed_port", "db"):
+            dc.run(30)
+            dc.fault("host_crash", "h1")
+            dc.run(2)
+        dc.run(30)
+        assert re.search(
+            r"running +\ds fencing of h1, 5s booting db\n", fusion("failover", "list").out
+        )

@@ -191,7 +191,8 @@ def _count(number: int | None) -> str:
 
 def _failovers(run: Run) -> list[Cells]:
     losses = (
-        (each.vm, each.began_s + dict(each.phases).get("detect", 0.0)) for each in run.recoveries
+        (each.vm, each.began_s, each.began_s + dict(each.phases).get("detect", 0.0))
+        for each in run.recoveries
     )
     return [
         (
