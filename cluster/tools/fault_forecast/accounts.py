@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from cluster.tools.fault_forecast.course import FaultInstants
 from fusion.chaos.experiment.evidence import Run
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 
@@ -16,16 +17,25 @@ _STUCK_S = 1.5
 
 
 def waits_at_healing(account: OutageAccount, run: Run, course: FaultInstants) -> list[Wait]:
-    """Return what it waits for when the fault ends, the decisive wait first; none if it is up."""
+    """Return what it waits for when the fault ends, the decisive wait first; none if it is up.
+
+    A network fault that made it unreachable before the fault comes before all of them.
+    """
     at_s = min(course.healed_s, run.lasted_s) - _STUCK_S
     phase = next((it for it in account.phases if it.from_s <= at_s < it.to_s), None)
     if phase is None:
         return list(account.awaited)
-    waits = {phase.cause: phase.wait}
+    waits = {wait.cause: wait for wait in (*_earlier_network_waits(account, course), phase.wait)}
     for wait in run.waits:
         if wait.vm == phase.vm and wait.from_s <= at_s < wait.to_s:
             waits.setdefault(wait.cause, wait)
     return list(waits.values())
+
+
+def _earlier_network_waits(account: OutageAccount, course: FaultInstants) -> list[Wait]:
+    at_s = course.began_s - _STUCK_S
+    waits = (it.wait for it in account.phases if it.from_s <= at_s < it.to_s)
+    return [wait for wait in waits if wait.cause is WaitCause.NO_NETWORK]
 
 
 def accounts_of(run: Run, course: FaultInstants) -> Iterator[OutageAccount]:
@@ -40,8 +50,5 @@ def accounts_of(run: Run, course: FaultInstants) -> Iterator[OutageAccount]:
 
 
 def _phase_since(phase: Phase, began_s: float) -> Phase:
-    share = phase.lost_s / (phase.to_s - phase.from_s)
-    from_s = max(phase.from_s - began_s, 0.0)
-    to_s = phase.to_s - began_s
-    wait = phase.wait.since(began_s)
-    return replace(phase, wait=wait, from_s=from_s, to_s=to_s, lost_s=share * (to_s - from_s))
+    part, wait = phase.since(began_s), phase.wait.since(began_s)
+    return replace(part, wait=wait, from_s=part.from_s - began_s, to_s=part.to_s - began_s)
