@@ -16,12 +16,12 @@ def blast_radius(blast: BlastRadius) -> Markup:
     planned, actual, carried = set(blast.planned), set(blast.actual), set(blast.carried)
     both = [name for name in blast.planned if name in actual]
     unaffected = [name for name in blast.planned if name not in actual]
-    with_hosts = [name for name in blast.actual if name in carried - planned]
+    indirect = [name for name in blast.actual if name in carried - planned]
     beyond = [name for name in blast.actual if name not in carried | planned]
     return element(
         "div",
         _part("Affected as planned", "affected", both),
-        _part("Affected through their hosts", "carried", with_hosts) if with_hosts else None,
+        _part("Affected through hosts or storage", "carried", indirect) if indirect else None,
         _part("At risk, but not affected", "unaffected", unaffected),
         _part("Affected unexpectedly", "beyond", beyond),
         class_="blast",

@@ -39,7 +39,7 @@ def tables(evidence: Evidence) -> list[Markup]:
         _table("Services", "service", _SERVICES, _services(evidence)),
         _table("Clients", "client", _CLIENTS, _clients(run)),
         _table("Requests between VMs", "pair", _TRAFFIC, _traffic(run)),
-        _table("Failovers", "failover", _FAILOVERS, _failovers(run)),
+        _table("Failovers", "VM failure", _FAILOVERS, _failovers(run)),
         _table("Migrations", "migration", _MIGRATIONS, _migrations(run)),
         _table("DRS migrations", "move", _MOVES, _moves(run)),
         _table("DPM power actions", "request", _SWITCHES, _switches(run)),
