@@ -252,7 +252,7 @@ def _with_power(basis: Basis, replaced: Mapping[str, Replacement]) -> Basis:
     more = ["power is calculated with the load spread evenly across the hosts"]
     if any(each.new.assumes_power for each in replaced.values()):
         more.append("new hosts use an estimated power curve, typical for their CPU type")
-    return replace(basis, has_energy=True, disk_hosts=0, more=tuple(more))
+    return replace(basis, has_energy=True, disk_hosts=0, voters=0, more=tuple(more))
 
 
 def _parts(written: str, datacenter: Datacenter) -> Sequence[LostPart]:

@@ -9,6 +9,7 @@ from datetime import datetime
 from typing import Any
 
 from fusion.base.calendar import DEFAULT_START
+from fusion.policy.availability.quorum import surplus_hosts
 from fusion.spec import ArraySpec
 from fusion.studies import not_modelled
 from fusion.studies.assumed_power import hosts_with_assumed_power, sentences_on
@@ -49,6 +50,7 @@ class Basis:
     storage: tuple[str, ...] = ()  # what is assumed of pools
     unknowns: tuple[Unknown, ...] = ()  # facts that the file lacks, and the answer depends on
     disk_hosts: int = 0  # that no policy switches off
+    voters: int = 0  # hosts that stay on for the quorums of their clusters
     host_vms: int = 0  # that belong to their hosts
     counts_used_memory: bool = False  # in any cluster
 
@@ -134,6 +136,11 @@ class Basis:
                 f"{format_count(self.hosts, 'host')}, because pools or local volumes need their "
                 "disks"
             )
+        if self.has_energy and self.voters:
+            yield (
+                f"at least {self.voters:,} of {format_count(self.hosts, 'host')} stay on, so that "
+                "quorum survives a host failure"
+            )
 
 
 def basis_of(*estates: Estate, until_s: float | None = None) -> Basis:
@@ -162,7 +169,17 @@ def basis_of(*estates: Estate, until_s: float | None = None) -> Basis:
         unknowns=tuple(unknown for each in estates for unknown in _unknowns(each)),
         counts_used_memory=any(it.counts_used_memory for each in estates for it in each.clusters),
         disk_hosts=sum(len(each.disk_hosts) for each in estates),
+        voters=sum(map(_voters, estates)),
     )
+
+
+def _voters(estate: Estate) -> int:
+    """Return the number of hosts that power management leaves on for their votes."""
+    voters = 0
+    for index, cluster in enumerate(estate.clusters):
+        hosts = int((estate.host_cluster == index).sum())
+        voters += hosts - surplus_hosts(cluster, hosts, on=hosts)
+    return voters
 
 
 def storage_notes(arrays: Sequence[ArraySpec]) -> list[str]:
