@@ -22,7 +22,7 @@ from cluster.cli.resources.vm_options import (
     explain_cpus,
     new_vm_settings,
 )
-from cluster.cli.resources.vms import Vm, Vms, submit_orders
+from cluster.cli.resources.vms import Vm, Vms
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.option_groups import with_groups
@@ -33,6 +33,7 @@ from cluster.cli.terminal.submission import (
     submits_tasks,
 )
 from cluster.cli.terminal.vm_facts import vm_facts
+from cluster.cli.terminal.vm_orders import submit_orders
 from cluster.rpc.v1 import vrm_pb2 as vrm
 
 vm_configuration = typer.Typer()

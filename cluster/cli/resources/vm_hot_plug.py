@@ -10,9 +10,10 @@ import typer
 from cluster.api.operations import vm_devices
 from cluster.cli.resources.host_changes import with_warning
 from cluster.cli.resources.vm_options import AtRestart
-from cluster.cli.resources.vms import Vms, submit_orders
+from cluster.cli.resources.vms import Vms
 from cluster.cli.terminal.options import percentage
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
+from cluster.cli.terminal.vm_orders import submit_orders
 from fusion.hosts.devices.cards import VnicKind
 
 vm_hot_plug = typer.Typer()

@@ -22,6 +22,7 @@ from cluster.cli.terminal.submission import (
     submits_tasks,
 )
 from cluster.cli.terminal.task_lines import submit_timed
+from cluster.cli.terminal.vm_orders import submit_orders
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError
 from fusion.units import format_count, format_duration, format_size
@@ -87,7 +88,7 @@ def restore_snapshot(
     first.
     """
     order = partial(operations.restore_snapshot, name=name, without_memory=without_memory)
-    submit_timed("vm", [vm], order, f"reverted to snapshot {name} in", options)
+    submit_orders([vm], order, f"reverted to snapshot {name}", options)
 
 
 @snapshots.command("delete")

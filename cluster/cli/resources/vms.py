@@ -9,22 +9,16 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import vms as operations
-from cluster.api.operations.tasks import TaskOrder, task_status
-from cluster.api.operations.vms import StopMode, vm_row, vm_state
-from cluster.api.worlds.remote import RemoteConnection
+from cluster.api.operations.vms import StopMode, vm_row
 from cluster.cli.resources.vm_snapshots import confirm_loss_of_snapshots, snapshots
-from cluster.cli.terminal import output, submission, tables
+from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, InCluster, Json
 from cluster.cli.terminal.submission import (
-    SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
-from cluster.cli.terminal.task_lines import task_lines, took
-from cluster.cli.terminal.vm_changes import changes_at_restart
-from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.errors import FusionError
+from cluster.cli.terminal.vm_orders import submit_orders
 
 vms = typer.Typer(
     help="List, create, start, stop, migrate, clone and change VMs.", no_args_is_help=True
@@ -136,40 +130,3 @@ def delete_vms(
     if not yes and sys.stdin.isatty():
         confirm_loss_of_snapshots(names, options.datacenter)
     submit_orders(names, operations.delete_vm, "deleted", options)
-
-
-def submit_orders(names: list[str], order: TaskOrder, done: str, options: SubmitOptions) -> None:
-    """Send ``order`` for every VM of ``names``; ``done`` describes the VMs afterwards."""
-    describe = partial(_describe, done=done)
-    submission.submit("vm", names, order, describe, options)
-
-
-async def _describe(client: RemoteConnection, outcome: SubmissionOutcome, done: str) -> list[str]:
-    """Return the state of each VM whose task succeeded, and the ids of tasks under way."""
-    now: dict[str, vrm.Vm] = {}
-    ended = [task for task in outcome.tasks if task_status(task) == "succeeded"]
-    if ended and done != "deleted":
-        try:
-            now = {vm.id: vm for vm in await client.vms([task.entity for task in ended])}
-        except FusionError:
-            now = {}  # one of them was deleted since
-    return task_lines(
-        outcome,
-        lambda task: (
-            f"{done} in {took(task)}{_state_now(now.get(task.entity), done)}"
-            f"{_waiting(now.get(task.entity), done)}"
-        ),
-    )
-
-
-def _waiting(vm: vrm.Vm | None, done: str) -> str:
-    """Return the changes that a changed VM will have after its next restart."""
-    if vm is None or done != "changed" or not vm.HasField("at_restart"):
-        return ""
-    return f"; at its next restart: {changes_at_restart(vm)}"
-
-
-def _state_now(vm: vrm.Vm | None, done: str) -> str:
-    if vm is None or vm_state(vm) == done:
-        return ""
-    return f"; {vm_state(vm)}" + (f" on {vm.host}" if vm.host else "")
