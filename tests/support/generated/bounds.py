@@ -28,6 +28,9 @@ def _kinds(*mechanisms: FaultMechanism, of: tuple[PartyRole, ...] = ()) -> froze
 
 _OF_NETWORKS = _kinds(FaultMechanism.LINK, FaultMechanism.UPLINK, FaultMechanism.SITE)
 _IMPAIRING = frozenset({FaultKind.SLOW_LINK, FaultKind.LOSSY_LINK, FaultKind.BANDWIDTH})
+_OF_NODES = _kinds(of=(PartyRole.VRM_NODE, PartyRole.ARRAY_NODE))
+#: The manual's limit for the takeover in a pair. A node that is back empty can't shorten it.
+_TAKEOVER_HEARTBEATS = 7
 _OF_GATEWAY = _kinds(of=(PartyRole.GATEWAY,))
 #: Faults under which a working guest may not answer in time, since messages or writes wait.
 DELAYING = (
@@ -68,6 +71,8 @@ def disturbed(
 ) -> list[Period]:
     """Return the periods of faults, until connections that they broke have been replaced."""
     periods = widened(truth.faults(kinds, counts), ERROR_S, KEEPALIVE_S + retry_s(truth))
+    takeover_s = _TAKEOVER_HEARTBEATS * truth.world.datacenter.heartbeat_interval_s
+    periods += widened(truth.faults(kinds & _OF_NODES, counts), 0.0, takeover_s)
     if kinds >= DELAYING:  # a pool delays writes after the fault of a host, too
         stalls = truth.periods(lambda guests: bool(guests.unserved))
         periods += widened(stalls, ERROR_S + truth.error_s, retry_s(truth))
