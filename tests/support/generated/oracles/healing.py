@@ -26,6 +26,7 @@ _LOCAL = "'s local datastore "
 _SILENT_ARRAY = "failed to open its volumes"
 #: Words of a start that admission control has refused.
 _NO_RESERVE = "would not have enough failover capacity"
+_STAY_OFF = "already shut down stay off: "
 #: Tasks that create VMs by an order, and may start them.
 _CREATING = ("vm.create", "vm.clone", "template.deploy")
 #: Orders and keys of the file after which a VM need not run.
@@ -49,6 +50,8 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
     unstarted = {it["vm"] for it in dc.alarms.to_dicts() if _is_final_start(it, plan)}
     lost = {vm_id(it) for it in unserved_vms(truth.world, Condition.LOST)}
     unstarted.update(it["name"] for it in vms if it["id"] in lost)
+    for task in tasks:  # a power-off that was refused halfway names the guests that it leaves off
+        unstarted.update(re.findall(r"[\w-]+", (task["reason"] or "").partition(_STAY_OFF)[2]))
     alarms = [it for it in alarms if not (it["name"] == "vm.start" and it["vm"] in unstarted)]
     vms = [it for it in vms if not (it["name"] in unstarted and it["state"] == "stopped")]
     return {
