@@ -94,6 +94,10 @@ class FollowedSites:
         """Return the way to ``vm`` at the site that serves it."""
         return self._site_of(vm).guests
 
+    def is_elsewhere(self, vm: str) -> bool:
+        """Return whether the second site serves ``vm``."""
+        return vm in self._elsewhere
+
     def restores_of(self, vm: str) -> Sequence[Restore]:
         """Return the returns of ``vm`` to snapshots at both sites, also at one that is lost."""
         return self._restores.get(vm, ())

@@ -47,6 +47,13 @@ class TrafficSilences:
         #: The settled instant: results before it are final, and their requests are dropped.
         self._settled_s = -math.inf
         self._settled: Periods = ()  # silence that lasted at that instant, up to it
+        #: Since when all senders have been at the second site, which has no traffic between VMs.
+        self._senders_left_s = math.inf
+
+    def note_senders(self, now_s: float, *, have_left: bool) -> None:
+        """End the effect of failed requests once no sender can ever disprove them."""
+        left_s = self._senders_left_s = min(self._senders_left_s, now_s) if have_left else math.inf
+        self._failing = [(from_s, min(to_s, left_s)) for from_s, to_s in self._failing]
 
     def block(self, since_s: float) -> None:
         """Take the VM for silent from ``since_s`` until a sender gets an answer."""
@@ -120,14 +127,15 @@ class TrafficSilences:
     ) -> Iterator[tuple[float, float]]:
         """Yield the time for which each failure stands, unless an answer comes before."""
         for each in failures:
-            if each.sent_s < self._settled_s:
+            if not self._settled_s <= each.sent_s < self._senders_left_s:
                 continue
             # A sender that has never answered clients does not count as down.
             away = [period for period in clients.get((each.sender, ""), ()) if period[0] > NEVER]
             if _is_during(each, [*away, *clients.get((self._vm, ""), ())]):
-                yield each.sent_s, each.ended_s + self.every_s + self.limit_s
+                until_s = each.ended_s + self.every_s + self.limit_s
             else:  # clients do not notice this failure, so their answers do not end it
-                yield each.sent_s, math.inf
+                until_s = math.inf
+            yield each.sent_s, min(until_s, self._senders_left_s)
 
 
 def _is_during(failure: _Failure, periods: Periods) -> bool:
