@@ -9,7 +9,7 @@ from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation, name_of
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter
@@ -92,7 +92,15 @@ class GroupStart:
             if operations:
                 attempts += 1
                 failures += await self.starter.start(operations, lambda _: None)
+                self._report_running(task, [operation.vm for operation in operations])
         return failures
+
+    def _report_running(self, task: Task, vms: Sequence[Vm]) -> None:
+        """Emit an event for each VM that is running, which ends the alarms of its failed start."""
+        for vm in vms:
+            if vm.state is VmState.RUNNING:
+                text = f"VM {vm.title} is running on {name_of(vm.host)}"
+                self.core.events.emit_about(vm, Severity.INFO, START, text, task=task)
 
     async def _resolve_state(self, vm: Vm) -> None:
         await self.resolver.state(vm)
