@@ -26,8 +26,9 @@ _AT_S, _LASTS_S = 600.0, 1800.0
 #: The tools meet other phases of heartbeats, renewals, retries and samples of DRS.
 _PHASES_S, _PHASES_SHARE = 35.0, 0.1
 
-#: Warning of a launch in which a VM has found no room. Experiments refuse such a file.
-_INCOMPLETE_LAUNCH = ".* VMs did not start"
+#: Warning of a launch in which a VM has found no room, or a service lacks a VM that is off.
+#: Experiments or surveys refuse such a file.
+_INCOMPLETE_LAUNCH = ".* VMs did not start|services not responding"
 
 
 def check_shortcuts(loaded: Loaded, findings: Findings) -> None:
