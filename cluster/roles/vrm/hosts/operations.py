@@ -24,8 +24,6 @@ from cluster.roles.vrm.migration.reunion import Reunion
 from cluster.roles.vrm.pools.departures import PoolDepartures
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING, Task, TaskStatus
-from fusion.base.names import format_names
-from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, Refused
 from fusion.hosts.changes import HostChange
 from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
@@ -331,22 +329,17 @@ class HostOperations:
         """Return a clause about its VMs, empty if there were none."""
         if _is_off(host):
             return ""
-        guests = self.core.inventory.workloads_on(host) if vms is VmsOfHost.SHUT_DOWN else []
         try:
-            await self._vacate(host, vms, task)
-            if task.mode == STANDBY:
-                self.checks.check_unneeded(host)
-            left = await self.host_power.power_off(host)
-        except FusionError as error:
+            with self.shutdown.naming_stopped_vms(host):
+                await self._vacate(host, vms, task)
+                if task.mode == STANDBY:
+                    self.checks.check_unneeded(host)
+                left = await self.host_power.power_off(host)
+        except FusionError:
             self.core.inventory.host_states.set_switched_off(host, off=False)
             self._give_up_shutdown(host)
             self.own_vms.start_all(host)
             self.restarts.retry_now()  # VMs that were lost meanwhile may start there
-            left_off = [vm.name for vm in guests if vm.desired is Desired.STOPPED]
-            if left_off and isinstance(error, Refused):  # other errors count them already
-                names = format_names(left_off, 5)
-                text = f"{error}; VMs that were already shut down stay off: {names}"
-                raise Refused(caused_by(text, error)) from None
             raise
         return f"; {left}" if left else ""
 
@@ -369,7 +362,8 @@ class HostOperations:
 
     async def _enter_maintenance(self, host: Host, vms: VmsOfHost, task: Task) -> None:
         try:
-            await self._vacate(host, vms, task)
+            with self.shutdown.naming_stopped_vms(host):
+                await self._vacate(host, vms, task)
             if not await self.host_power.wait_until_ready(host):
                 raise FusionError(f"host {host.name} stopped responding; power it on and try again")
             await self.own_vms.stop_all(host, task)  # if the host was silent until now

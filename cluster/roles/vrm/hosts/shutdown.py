@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.host_power import HostPower
@@ -17,6 +17,8 @@ from cluster.roles.vrm.pools.departures import PoolDepartures
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.rpc.v1 import common_pb2
+from fusion.base.names import format_names
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, Refused
 from fusion.vms.shutdown_limits import ShutdownLimits, explain_overdue
 from fusion.vms.states import VmAction, VmState
@@ -37,6 +39,25 @@ class VmShutdown:
     def __post_init__(self) -> None:
         self._emptying: list[Host] = []
 
+    @contextmanager
+    def naming_stopped_vms(self, host: Host) -> Iterator[None]:
+        """Have an error of the block name the VMs of ``host`` that were shut down in vain."""
+        vms = self.core.inventory.workloads_on(host)
+        running = [vm for vm in vms if vm.desired is Desired.RUNNING]
+        try:
+            yield
+        except GroupCancelled:
+            raise
+        except FusionError as error:
+            stopped = [vm.name for vm in running if vm.desired is Desired.STOPPED]
+            if not stopped:
+                raise
+            stay = (
+                "stay off" if host.reachable else "are off"
+            )  # HA may restart those of a lost host
+            text = f"{error}; VMs that were already shut down {stay}: {format_names(stopped, 5)}"
+            raise FusionError(caused_by(text, error)) from None
+
     async def stop_all(self, host: Host, task: Task, check: Callable[[], None]) -> None:
         """Shut all VMs of ``host`` down for ``task``, each in its own time.
 
@@ -50,8 +71,7 @@ class VmShutdown:
                 await self._stop_all(host, task, check, asked)
                 await self._wait_for_other_hosts(host, task)
         except GroupAborted as reason:
-            done = f"{len(asked)} of its VMs are shutting down or off"
-            raise FusionError(f"host {host.name} stays in service: {reason}; {done}") from None
+            raise FusionError(f"host {host.name} stays in service: {reason}") from None
         except GroupCancelled:
             run_on = sum(vm not in asked for vm in self.core.inventory.workloads_on(host))
             raise GroupCancelled(
