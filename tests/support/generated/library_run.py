@@ -37,6 +37,7 @@ _LOOK_S = 4.0
 _ORDER_S = 40.0
 #: A skip is given up after this much exact time, since days of it would take an hour.
 _MOST_EXACT_S = 240.0
+_LACKS_NEEDS = ("awaits_needs", "missed_needs")
 #: Collections of the library that no oracle reads otherwise.
 _COLLECTIONS = (
     *("arrays", "clusters", "datastores", "failovers", "faults", "ft_pairs", "guest_clusters"),
@@ -226,14 +227,14 @@ class LibraryRun:
         self.wait(notice_s(self.truth))
         while self.dc.now < until_s and not self._has_settled():
             self.wait(_LOOK_S)
-            if self._start_given_up_manager():
+            if self._repair_management():
                 until_s = self.dc.now + settling_s(self.truth.world.datacenter)
         self._inspect(with_metrics=True)
         for oracle, wrong in remains(self.dc, self.truth, self.plan).items():
             self.findings.expect(oracle, not wrong, f"at {self.dc.now} s: {'; '.join(wrong)}")
 
-    def _start_given_up_manager(self) -> bool:
-        """Start a VM of the VRM once, if HA has given up all: other restarts may wait for it."""
+    def _repair_management(self) -> bool:
+        """Do once what the manual tells an operator to do, if the VRM's VMs can't come back."""
         names = self.truth.world.datacenter.manager.vms
         if self._has_started_manager or not names:
             return False
@@ -241,6 +242,10 @@ class LibraryRun:
             vms = [vm for vm in self.dc.vms if vm.name in names]
             if vms and all(vm.show().given_up_for for vm in vms):
                 vms[0].start(wait=False)
+                self._has_started_manager = True
+            elif vms and all(vm.show().guest_fault in _LACKS_NEEDS for vm in vms):
+                vms[0].set(boot_needs=[])
+                vms[0].reboot(wait=False, mode="force")
                 self._has_started_manager = True
         return self._has_started_manager
 
