@@ -16,22 +16,19 @@ from fusion.errors import InvalidInput
 from fusion.spec import Datacenter
 from tests.support.generated.experiment_run import fault_entry
 from tests.support.generated.findings import Findings
-from tests.support.generated.plans import Plan
+from tests.support.generated.plans import Plan, Step
 
 _ALL_RUNNING = "vms_running_share >= 100%"
 #: None of these changes with the mere duration.
 _HYPOTHESES = (_ALL_RUNNING, "hosts_faulty == 0")
 _EXPECTATIONS = ("alarms of host.dead == 0", "failovers == 0", "rto_s <= 5s")
 
-#: Faults that strike by chance, so that no time is long enough for them.
-_RANDOM = ("lossy_link",)
-
 _FAULT_AT_S = 2
 
 
 def check_longer_run(plan: Plan, findings: Findings, folder: Path) -> None:
     """Let the last fault of ``plan`` last, in a run that ends its ``after_s`` later."""
-    faults = [step for step in plan.script if step.fault and step.fault not in _RANDOM]
+    faults = [step for step in plan.script if step.fault and not _acts_by_chance(step)]
     if not faults:
         findings.refused["experiment"] = "the plan has no fault that could last"
         return
@@ -57,6 +54,11 @@ def check_longer_run(plan: Plan, findings: Findings, folder: Path) -> None:
         for it in _run(_load(folder, fault, long_s, passed), findings):
             message = f"passed after {short_s} s, but after {long_s} s: {explain_finding(it)}"
             findings.expect("report.longer", it.judgement is not Judgement.FAIL, message)
+
+
+def _acts_by_chance(step: Step) -> bool:
+    """Return whether the effects of a fault are random, so that no time is long enough for it."""
+    return step.fault == "lossy_link" or step.options.get("jitter", "0s") != "0s"
 
 
 def _ample_time_s(datacenter: Datacenter) -> float:
