@@ -349,3 +349,18 @@ def test_vms_of_the_file_are_created_once_management_is_back():
 def test_a_file_cannot_take_the_vm_of_the_manager_away(keys):
     with pytest.raises(FusionError, match=r"vrm\.vms: vm-1 must"):
         simulate("vsphere", vrm=ONE, **keys)
+
+
+def test_a_failover_task_says_that_it_waits_for_management():
+    vm = {"vcpus": 1, "memory": "2GiB", "boot": "2s", "initial_host": "h1"}
+    file = {
+        "hosts": [{"name": "h{}", "count": 2, "cores": 8, "memory": "32GiB"}],
+        "vrm": {"vms": ["vrm-1"]},
+        "vms": [{"name": "vrm-1", **vm}, {"name": "dns", **vm}],
+    }
+    with Datacenter.simulate(file) as dc:
+        dc.fault("host_crash", "h1")
+        dc.run(40)
+        tasks = [it for it in dc.tasks.to_dicts() if it["kind"] == "vm.failover"]
+        reasons = {it["entity_name"]: it["reason"] for it in tasks}
+        assert reasons["dns"] == "management is down, and HA needs it"
