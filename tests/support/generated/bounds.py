@@ -76,7 +76,16 @@ def disturbed(
     if kinds >= DELAYING:  # a pool delays writes after the fault of a host, too
         stalls = truth.periods(lambda guests: bool(guests.unserved))
         periods += widened(stalls, ERROR_S + truth.error_s, retry_s(truth))
+        periods += _held_output(truth)
     return periods
+
+
+def _held_output(truth: Truth) -> list[Period]:
+    """Return when a protected VM may hold its output for a lost standby, for longer than usual."""
+    settings = (vm.spec.fault_tolerance for vm in truth.world.datacenter.vms)
+    timeout_s = max((it.timeout_s for it in settings if it), default=0.0)
+    losses = truth.faults(_kinds(of=(PartyRole.HOST,))) if timeout_s > ERROR_S else []
+    return [(from_s, from_s + timeout_s + retry_s(truth)) for from_s, _ in losses]
 
 
 def without_gateway(truth: Truth) -> list[Period]:
