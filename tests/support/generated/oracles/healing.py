@@ -143,7 +143,9 @@ def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
     if name in ("datastore.lost", "site.copy-late"):
         return any(step.fault == "disk_loss" for step in plan.script)
     if name == "vm.copy-failed":
-        reshapes = any(re.search("volume attach|--linked", step.order) for step in plan.script)
+        reshapes = any(
+            re.search("volume (attach|migrate)|--linked", step.order) for step in plan.script
+        )
         return reshapes or any(step.fault == "disk_loss" for step in plan.script)
     if name == "datastore.degraded":
         in_use = {it["name"] for it in dc.hosts.to_dicts() if it["state"] == "normal"}
