@@ -104,7 +104,7 @@ class IncomingCopies:
         await self._create_volumes([vm for vm, each in pairs if each.before is None])
         await self._begin_epochs(vms)
         if base is not None:
-            await self.revert(base)
+            await self._revert_to_base(group, base)
         was_reset = base is not None
         for vm, (spec, before, based) in pairs:
             if before is not None:
@@ -113,6 +113,19 @@ class IncomingCopies:
                 was_reset |= bool(erased)
         if was_reset:  # a late repetition of these requests would undo what arrives
             await self._begin_epochs(vms)
+
+    async def _revert_to_base(self, group: str, base: pb.StoredCopy) -> None:
+        """Revert to the common copy. If its snapshots are gone, the next attempt sends everything.
+
+        A VM loses its newer snapshots when it restarts from a copy of its local disks.
+        """
+        try:
+            await self.revert(base)
+        except NotFound:
+            base.ClearField("id")
+            base.complete = False
+            self.log.put(group)
+            raise
 
     async def _begin_epochs(self, vms: Sequence[Vm]) -> None:
         """Have the arrays refuse all earlier requests about ``vms``."""
