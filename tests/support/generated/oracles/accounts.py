@@ -117,17 +117,19 @@ def _timer_s(phase: Phase, facts: Facts) -> float | None:
     """Return the longest value that the file has for the key of a phase, if a key times it."""
     site = facts.datacenter
     needs = (need for service in site.services for need in service.needs)
+    stalls_s = [it.stall_s for it in site.pools.values()]
+    is_fenced_after_stall = phase.wait.key == "storage.pools.stall"
     values_s = {
         WaitCause.TAKEOVER: [need.takeover_s for need in needs if str(need) == phase.need],
         WaitCause.MEMBER_TAKEOVER: [it.silence_s for it in site.guest_clusters],
         WaitCause.DETECTION: [_detection_s(phase, site)],
-        WaitCause.FENCING: [site.lease_s],
+        WaitCause.FENCING: stalls_s if is_fenced_after_stall else [site.lease_s],
         WaitCause.ISOLATION_DELAY: [it.isolation_delay_s or 0.0 for it in site.clusters],
         WaitCause.STORAGE_DELAY: [it.storage_fault_delay_s for it in site.clusters],
         WaitCause.MANAGEMENT: [] if phase.wait.detail else [site.manager.takeover_s],
         WaitCause.HOST_BOOT: [it.boot_s for it in site.hosts if it.name == phase.wait.subject],
         WaitCause.GUEST_BOOT: [it.spec.boot_s for it in site.vms if it.spec.name == phase.vm],
-        WaitCause.POOL_STALL: [it.stall_s for it in site.pools.values()],
+        WaitCause.POOL_STALL: stalls_s,
     }
     return max(values_s.get(phase.cause, ()), default=None)
 
