@@ -227,17 +227,26 @@ class VmWaits:
     def _ended_in_place(
         self, decided: Sequence[Wait], of_guest: Sequence[Wait], outages: Sequence[GuestOutage]
     ) -> list[Wait]:
-        """Return the hangs and the silences of storage that the guest had to wait out."""
+        """Return the hangs and the silences of storage that the guest had to wait out.
+
+        A silence that lasts counts too, as long as the VRM has no wait for the guest.
+        """
+        has_open_wait = any(wait.is_open for wait in decided)
         is_replaced = any(it.cause in (*OF_RESTARTS, *_IN_PLACE_OF_RESTARTS) for it in decided)
         has_hung = all(step.cause is not DownCause.HOST_DEAD for it in outages for step in it.steps)
-        is_waited_out = has_hung and not (is_replaced or any(wait.is_open for wait in decided))
+        is_waited_out = has_hung and not (is_replaced or has_open_wait)
         found = [wait for wait in of_guest if wait.cause is WaitCause.HOST_DOWN and is_waited_out]
-        answered_s = [it.to_s for it in outages if it.steps[-1].cause is DownCause.STORAGE_WAIT]
+        silent_until_s = [it.to_s for it in outages if it.steps[-1].cause is DownCause.STORAGE_WAIT]
         named_s = [wait.to_s for wait in decided if _says_why_storage_is_silent(wait)]
         late_s = self._facts.slack_s + self._facts.datacenter.renewal_s
         for wait in of_guest:
-            is_named = any(abs(wait.to_s - at_s) <= late_s for at_s in named_s)
-            if wait.to_s in answered_s and not wait.is_open and not is_named:
+            to_s = min(wait.to_s, self._facts.now_s)
+            is_named = any(abs(to_s - at_s) <= late_s for at_s in named_s)
+            if (
+                wait.to_s in silent_until_s
+                and not is_named
+                and not (wait.is_open and has_open_wait)
+            ):
                 found.append(wait)
         return found
 
