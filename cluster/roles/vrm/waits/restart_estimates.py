@@ -88,10 +88,14 @@ class RestartEstimator:
             with_obstacles = self._with_obstacles(vm, plan, waits[vm], hosts, lost_s.get(vm))
             waits[vm] = self._with_steps(vm, plan, with_obstacles)
         restarted = {vm: plan for vm, plan in plans.items() if plan.starter is Starter.HA}
-        waits |= with_management(self.core, restarted, waits, hosts)
+        unmanaged = with_management(self.core, restarted, waits, hosts)
+        on_own_host = {
+            vm for vm, own in unmanaged.items() if not _has_any(own, [WaitCause.MANAGEMENT])
+        }
+        waits |= unmanaged
         for vm, plan in plans.items():
             waits[vm] = [self._with_timeout(vm, plan, wait, waits[vm]) for wait in waits[vm]]
-        waits = self.room.with_lack_of_room(waits, hosts)
+        waits = self.room.with_lack_of_room(waits, hosts, on_own_host)
         completed = with_turns(waits, self.core, hosts, self.priorities)
         return with_needs(completed, inventory, self.core.clock.now())
 
