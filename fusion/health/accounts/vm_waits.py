@@ -375,6 +375,8 @@ def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list
     waits = [wait for wait in decided if wait.cause is not WaitCause.GUEST_BOOT]
     expected_s = [it.due_s for it in decided if it.cause is WaitCause.GUEST_BOOT and it.is_open]
     boots = [wait for wait in of_guest if wait.cause is WaitCause.GUEST_BOOT]
-    if len(boots) == 1 and boots[0].is_open:  # after an interruption, the VRM counts a whole boot
-        boots = [replace(boots[0], due_s=max([boots[0].due_s, *expected_s]))]
+    # After an interruption, the VRM counts a whole boot.
+    if expected_s and len(boots) == 1 and boots[0].is_open:
+        expected_s += (boot.due_s for boot in boots if boot.has_timer)
+        boots = [replace(boots[0], due_s=max(expected_s), detail="")]
     return [*waits, *boots]
