@@ -179,9 +179,10 @@ def _ready_s(waits: Sequence[Wait]) -> float:
 
 
 def _awaits_only_timers(waits: Sequence[Wait]) -> bool:
-    """Return whether a start will follow, and hosts reach the arrays for it now."""
+    """Return whether a start will follow, on hosts that reach its arrays now or are booting."""
     has_start = any(wait.cause is not WaitCause.GUEST_BOOT and wait.leads_to_boot for wait in waits)
-    lacks_array = any(wait.cause is WaitCause.ARRAY_BOOT for wait in waits)
+    causes = {wait.cause for wait in waits}
+    lacks_array = WaitCause.ARRAY_BOOT in causes and WaitCause.HOST_BOOT not in causes
     return has_start and not lacks_array and all(wait.has_timer for wait in waits)
 
 
