@@ -69,7 +69,9 @@ class WaitLog:
             return
         with self._store.transaction():
             for key, (number, old) in list(self._open.items()):
-                if key not in waits or _is_another_timer(old, waits[key]):
+                new = waits.get(key)
+                ran_out_unseen = known_until_s < old.due_s < now_s
+                if new is None or _is_another_timer(old, new, ran_out_unseen=ran_out_unseen):
                     timer_s = min(old.due_s, now_s) if old.has_timer else -math.inf
                     self._write(old.ended(max(known_until_s, timer_s)), number)
                     del self._open[key]
@@ -102,9 +104,14 @@ def _key(wait: Wait) -> _Key:
     return wait.vm, wait.cause, wait.subject
 
 
-def _is_another_timer(old: Wait, new: Wait) -> bool:
-    """Return whether the timer has started again, or another key of the file sets its length."""
-    begins_later = old.from_s + _SAME_S < new.from_s < FIRST_SEEN
+def _is_another_timer(old: Wait, new: Wait, *, ran_out_unseen: bool) -> bool:
+    """Return whether the timer has started again, or another key of the file sets its length.
+
+    A wait without a known beginning continues the ``old`` one, unless that ``ran_out_unseen``
+    while the VRM was away.
+    """
+    is_new_beginning = new.from_s < FIRST_SEEN or ran_out_unseen
+    begins_later = is_new_beginning and old.from_s + _SAME_S < new.from_s
     return begins_later or old.key != new.key
 
 
