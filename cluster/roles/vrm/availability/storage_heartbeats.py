@@ -49,6 +49,11 @@ class StorageHeartbeats:
         self._incarnation = grown(self._incarnation, rows, -1)
         self._since_s = grown(self._since_s, rows, self.core.clock.now())
 
+    def may_be_silent(self, array: str) -> bool:
+        """Return whether ``array`` has failed the last reading, or has yet to answer its first."""
+        is_unread = array not in self.up_since_s and not self.arrays.specs[array].local
+        return is_unread or array in self.unanswered
+
     async def read(self) -> HeartbeatReading:
         """Read the heartbeats of all arrays, at the same time."""
         # No real manager could read what a host writes to its own disks.

@@ -94,7 +94,8 @@ class StorageWaits:
         from_s = min(from_s, self.detection.storage.reported_since_s(host, array))
         delay_s = restart_delay_s(vm.spec, cluster, missed, self._with_witness)
         has_no_winner = vm.is_blocked and array in self._with_witness
-        runs_elsewhere = has_other_host and array not in unanswered and not has_no_winner
+        may_be_silent = self.detection.heartbeats.may_be_silent(array)
+        runs_elsewhere = has_other_host and not (may_be_silent or has_no_winner)
         if delay_s is not None and runs_elsewhere and not why_not_restarted(inventory, vm):
             timer = self._timer_of(vm, host, missed, min(from_s, self.core.clock.now()), delay_s)
             if not has_overdue_timer(timer, self.core):
