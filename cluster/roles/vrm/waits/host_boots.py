@@ -86,6 +86,13 @@ class HostBoots:
                     awaited[host] = max(boots, key=lambda boot: boot.due_s)
         return awaited
 
+    def may_vote(self, host: Host) -> bool:
+        """Return whether ``host`` is known to be alive or booting. Having power isn't enough."""
+        if host in self.off or host.state is HostState.POWERED_OFF:
+            return False
+        is_alive = host.reachable or host.lacks_quorum or host.state is HostState.ISOLATED
+        return is_alive or host in self._powered_s
+
     def _boot_of(self, host: Host) -> Boot | None:
         period = self.period_of(host)
         return None if period is None else Boot(host, *period)

@@ -15,6 +15,7 @@ from fusion.base.names import format_names
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
+from fusion.policy.availability.quorum import least_hosts
 from fusion.policy.availability.restart_plan import RestartPlan, Starter, why_no_ha
 
 
@@ -173,7 +174,9 @@ class HostWaits:
         if 2 * len(off) >= len(voters) + quorum.arbiter:
             return [host for host in hosts if host not in off]
         if any(map(self._boots.period_of, voters)):
-            return []
+            expected = set(filter(self._boots.may_vote, voters))
+            is_majority = len(expected) >= least_hosts(quorum, len(voters))
+            return [] if is_majority else [host for host in hosts if host in expected]
         return [host for host in hosts if host.lacks_quorum]
 
 
