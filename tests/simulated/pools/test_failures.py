@@ -37,6 +37,15 @@ def test_a_death_stalls_the_disks_of_all_others_and_freezes_nobody():
         assert (condition(dc), alarms(dc)) == ("healthy", set())
 
 
+def test_a_guest_repeats_a_failed_write_as_soon_as_its_storage_is_back():
+    storage = pool_file()["storage"] | {"renewal": "20s", "lease": "60s"}
+    cut_s = 17.5  # ends in the pause after a write has failed
+    with pooled(top={"storage": storage}) as dc:
+        dc.fault("partition", "h3", planes="storage", duration=cut_s)
+        dc.run(25)
+        assert cut_s < gaps(dc)["on-h3"] <= cut_s + 2  # one client interval at each end
+
+
 def test_no_alarm_promises_a_rebuild_that_a_second_death_prevents():
     with pooled(5) as dc:
         for host in ("h1", "h2"):

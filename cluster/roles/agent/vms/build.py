@@ -54,6 +54,7 @@ def build(core: AgentCore, copies: VmCopies) -> VmStorage:
     )
     disk_loads.entries.answer_with(ledgers.limits.rates)
     renewals.on_full_datastores.follow(ledgers.writer.retry_full_datastores)
+    renewals.waits.changed.follow(lambda: ledgers.writer.retry_served(renewals.waits))
     full_datastores = FullDatastores(core.host_group, copies, ledgers.writer.refusals)
     renewals.on_applied.follow(full_datastores.apply)
     core.services.serve(

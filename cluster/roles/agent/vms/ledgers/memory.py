@@ -41,6 +41,8 @@ class LedgerMemory:
     late: int = 0  # writes in a row that exceeded their time limit
     logged: object = None  # status of the last failure since a write succeeded
     changed: Signal = field(default_factory=Signal)  # set when the writer has to check again
+    #: Set when the storage of its guest is back, which ends the pause after a failed write.
+    storage_back: Signal = field(default_factory=Signal)
     waiters: dict[tuple[str, int], list[asyncio.Future[bool]]] = field(default_factory=dict)
 
     def check_no_error(self) -> None:

@@ -15,7 +15,7 @@ from cluster.roles.agent.vms.ledgers.entry_limits import EntryLimits
 from cluster.roles.agent.vms.ledgers.memories import ANSWERING, LedgerMemories
 from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
 from cluster.roles.agent.vms.ledgers.refusals import ArrayRefusals
-from cluster.roles.agent.vms.storage_waits import LEAST_WAIT_S
+from cluster.roles.agent.vms.storage_waits import LEAST_WAIT_S, StorageWaits
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.errors import TOO_LATE
@@ -145,6 +145,12 @@ class LedgerWriter:
             ):
                 memory.changed.set()
 
+    def retry_served(self, waits: StorageWaits) -> None:
+        """Repeat the failed writes of guests that don't wait for their storage any more."""
+        for memory in self.memories:
+            if waits.wait_of(memory.copy) is None:
+                memory.storage_back.set()
+
     async def _keep_written(self, memory: LedgerMemory) -> None:
         """Write pending entries, in their order, until the guest's memory is gone."""
         while True:
@@ -168,9 +174,16 @@ class LedgerWriter:
                 await memory.changed.wait_until(self.clock, memory.write_by_s)
             elif now_s < (free_s := self.limits.free_s(memory)) and not _hurries(memory, state):
                 await memory.changed.wait_until(self.clock, free_s)
-            elif not await self.write(memory):
-                await self.clock.sleep(RETRY_GAP * self.time_limit_s)
+            else:
+                await self._write_or_pause(memory)
         memory.end()
+
+    async def _write_or_pause(self, memory: LedgerMemory) -> None:
+        """Write one batch. After a failure, pause until the next attempt or the storage is back."""
+        memory.storage_back.clear()  # before the write, since the news can overtake its refusal
+        if not await self.write(memory):
+            again_s = self.clock.now() + RETRY_GAP * self.time_limit_s
+            await memory.storage_back.wait_until(self.clock, again_s)
 
     async def write(self, memory: LedgerMemory) -> bool:
         """Write one batch; return False if it is to be repeated after a pause.
