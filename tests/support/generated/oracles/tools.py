@@ -6,10 +6,12 @@ import re
 import warnings
 from dataclasses import replace
 from pathlib import Path
+from unittest import mock
 
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.simulated.settled_datacenter import settled_datacenter
 from cluster.tools.chaos.simulated.simulated_experiment import run_in_new_world
-from fusion.chaos.experiment.evidence import NO_CONTROL
+from fusion.chaos.experiment.evidence import NO_CONTROL, Run
 from fusion.chaos.experiment.verdict import judge
 from fusion.errors import InvalidInput, Refused
 from tests.support.experiments.shortcut_differences import differences
@@ -19,6 +21,9 @@ from tests.support.generated.plans import Plan
 
 #: Time before the first step and after the last one, so that there is quiet time to skip.
 _CALM_S = 120.0
+
+#: Further exact runs, of which one has to match a run that has another number of alarms.
+_OTHER_DRAWS = range(1, 5)
 
 #: Instant of the fault, by which power management has put hosts on standby, and its length.
 _AT_S, _LASTS_S = 600.0, 1800.0
@@ -57,7 +62,20 @@ def check_shortcuts(loaded: Loaded, findings: Findings) -> None:
     senders = (*site.clients, *site.traffic.requests)
     interval_s = max((site.heartbeat_interval_s, *(sender.every_s for sender in senders)))
     wrong = list(differences(exact, short, interval_s))
-    findings.expect("shortcuts.figures", not wrong, "; ".join(wrong[:4]))
+    is_right = not wrong
+    if exact.outcomes.get("alarms") != short.outcomes.get("alarms"):
+        # Two messages can race, so exact runs also differ in whether they raise a brief alarm.
+        others = (_exact_run_with_other_delays(loaded, draw) for draw in _OTHER_DRAWS)
+        is_right = any(not any(differences(other, short, interval_s)) for other in others)
+    findings.expect("shortcuts.figures", is_right, "; ".join(wrong[:4]))
+
+
+def _exact_run_with_other_delays(loaded: Loaded, draw: int) -> Run:
+    """Return an exact run whose faults keep their phase, but whose messages have other delays."""
+    with settled_datacenter(loaded) as settled:
+        settled.world.reseed(loaded.experiment.seed + draw)
+        with mock.patch.object(settled.world, "reseed"):  # the run would restore its own seed
+            return settled.run(loaded.experiment, faulted=True).run
 
 
 def check_tools(plan: Plan, findings: Findings, folder: Path) -> None:
