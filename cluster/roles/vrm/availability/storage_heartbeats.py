@@ -17,6 +17,9 @@ from fusion.errors import FusionError
 from fusion.hosts.states import HostState
 from fusion.policy.availability.storage_heartbeats import LONG_AGO_S, HeartbeatReading
 
+#: Time within which an array responds, unless something delays the messages.
+_PROMPT_S = 0.01
+
 
 @dataclass(eq=False)
 class StorageHeartbeats:
@@ -81,6 +84,18 @@ class StorageHeartbeats:
         self._incarnation = incarnation
 
     async def _read(self, array: str) -> storage_pb2.ReadHeartbeatsReply | None:
+        """Read the heartbeats on ``array``; twice if a delayed answer shows overdue renewals.
+
+        When an outage of the array ends, the request may overtake renewals that waited with it.
+        """
+        sent_s = self.core.clock.now()
+        answer = await self._ask(array)
+        was_delayed = self.core.clock.now() - sent_s > _PROMPT_S
+        if answer is not None and was_delayed and max(answer.age_s, default=0.0) > self.enough_s:
+            return await self._ask(array)
+        return answer
+
+    async def _ask(self, array: str) -> storage_pb2.ReadHeartbeatsReply | None:
         sent_s = self.core.clock.now()
         try:
             answer = await self.arrays.heartbeats(array)
