@@ -34,6 +34,7 @@ class HostNotices:
     def __post_init__(self) -> None:
         # State of the last reports, for comparison; empty for nearly all hosts.
         self._notices: dict[str, frozenset[_Notice]] = {}  # by the first host of a report
+        self._newest_report: dict[str, tuple[int, int]] = {}  # session and sequence, by host
         self._held: dict[int, None] = {}  # numbers of VMs
         self._faulty: dict[int, None] = {}  # the same
         self._hogs: dict[int, None] = {}  # the same
@@ -42,7 +43,7 @@ class HostNotices:
     def apply(self, hosts: Sequence[Host | None], report: registry_pb2.ReportRequest) -> None:
         """Apply ``report`` for ``hosts``, one per row; ``None`` stands for a row to ignore."""
         if report.notices or self._notices:
-            self._add_events(hosts, report)
+            self._add_events(report)
         if report.vms.held_vm or self._held:
             self._update_held(hosts, report.vms)
         if report.vms.faulty_vm or self._faulty:
@@ -52,10 +53,12 @@ class HostNotices:
         if report.storage_less or self._without_storage:
             self._update_storage(hosts, report)
 
-    def _add_events(self, hosts: Sequence[Host | None], report: registry_pb2.ReportRequest) -> None:
+    def _add_events(self, report: registry_pb2.ReportRequest) -> None:
         """Add an event for each notice, except those that an unanswered report had already."""
-        known = {host.name: host for host in hosts if host is not None}
-        before = self._notices.pop(report.host[0], frozenset()) if report.host else frozenset()
+        known = self._admit_notices(report)
+        if not known:
+            return
+        before = self._notices.pop(report.host[0], frozenset())
         received: dict[_Notice, None] = {}
         for notice in report.notices:
             content = notice.vm_number, notice.kind, notice.message, notice.host_time_s
@@ -74,6 +77,23 @@ class HostNotices:
             received[content] = None
         if received:
             self._notices[report.host[0]] = frozenset(received)
+
+    def _admit_notices(self, report: registry_pb2.ReportRequest) -> dict[str, Host]:
+        """Return the hosts, by name, for which this is the newest report of the present session.
+
+        The answer to a request may have overtaken it. Its states are then old, but no other message
+        has its notices, and the host drops them once the report is answered.
+        """
+        admitted: dict[str, Host] = {}
+        for name, session in zip(report.host, report.session, strict=True):
+            host = self.core.inventory.known_host(name)
+            if host is None or not session or session != host.session:
+                continue
+            position = session, report.sequence
+            if position > self._newest_report.get(name, (0, 0)):
+                self._newest_report[name] = position
+                admitted[name] = host
+        return admitted
 
     def _dated(self, notice: registry_pb2.Notice) -> str:
         """Return the message, with the time of the host if it was sent late or the clock is off."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from cluster.rpc.v1 import agent_pb2, registry_pb2, vrm_pb2
+from cluster.rpc.v1 import agent_pb2, common_pb2, registry_pb2, vrm_pb2
 from fusion.spec import ClusterSpec, Placement, PlannedVm
 from fusion.vms.states import VmState
 from tests.cluster.roles.vrm.availability.test_failures import with_a_puppet
@@ -177,5 +177,21 @@ def test_what_happened_on_a_host_is_told_once_however_often_it_says_so() -> None
         frozen = ("vm.held", "VM web is frozen", "i-00000001", vrm_pb2.SEVERITY_ERROR)
         alone = ("host.isolated", "nobody answers", "", vrm_pb2.SEVERITY_INFO)
         assert told == [frozen, alone, frozen]
+
+    with_a_puppet(scenario)
+
+
+def test_a_notice_counts_once_if_an_answer_has_overtaken_its_report() -> None:
+    notice = registry_pb2.Notice(host="cna-01", kind="host.isolated", message="nobody answers")
+
+    async def scenario(world: World, puppet: Puppet) -> None:
+        overtaken = puppet.next_sequence()
+        puppet.state = VmState.PAUSED
+        await world.end(await world.stub.PauseVm(vrm_pb2.VmOrder(vm="web")))
+        await puppet.report({1: VmState.RUNNING}, sequence=overtaken, notices=[notice])
+        assert await world.state("web") == common_pb2.VM_STATE_PAUSED
+        await puppet.report({1: VmState.PAUSED})
+        await puppet.report({1: VmState.RUNNING}, sequence=overtaken, notices=[notice])  # again
+        assert (await world.kinds()).count("host.isolated") == 1
 
     with_a_puppet(scenario)
