@@ -52,6 +52,8 @@ class Waiting:
     request: PlacementRequest
     not_before_s: float = 0.0  # end of its backoff
     boot_s: float = 0.0  # for forecasts, in which it keeps its host busy that long
+    #: Whether its volumes are blocked. That may last for good, so it keeps room but no boot slot.
+    is_blocked: bool = False
 
     @staticmethod
     def of(number: int, spec: VmSpec, request: PlacementRequest) -> Waiting:
@@ -132,7 +134,8 @@ def next_turns(
         if decision.host is not None:
             row = row_of[decision.host]
             ready.commit(row, vm.request)
-            booting[row] += 1
+            if not vm.is_blocked:
+                booting[row] += 1
             if booting[row] >= restarts_per_host:
                 ready.state[row] = _BUSY
                 all_busy.clear()

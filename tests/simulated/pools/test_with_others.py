@@ -176,3 +176,16 @@ def test_a_service_in_memory_is_down_while_a_volume_waits_that_has_moved_to_a_po
 def test_a_pool_adds_no_client_to_a_service_on_a_san():
     with Datacenter.simulate(beside_a_san("gold", clients=[{"vms": "on-h1"}])) as dc:
         assert len(dc.clients) == 1
+
+
+def test_a_vm_on_a_blocked_pool_keeps_no_boot_slot_from_one_on_a_san():
+    vm = {"vcpus": 1, "memory": "512MiB", "initial_host": "h3"}
+    db = vm | {"name": "db", "restart_priority": "high", "volumes": volumes("tank")}
+    cache = vm | {"name": "cache", "volumes": volumes("gold")}
+    clusters = [{"name": "main", "restarts_per_host": 1}]
+    file = beside_a_san("gold", clusters=clusters, vms=[db, cache], services=[])
+    with Datacenter.simulate(file) as dc:
+        crash(dc, "h2", "h3", "h4")
+        dc.run(60)
+        assert dc.datastores["tank"].condition == "blocked"
+        assert dc.vms["cache"].state == "running"
