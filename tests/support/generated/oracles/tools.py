@@ -22,7 +22,9 @@ from tests.support.generated.plans import Plan
 #: Time before the first step and after the last one, so that there is quiet time to skip.
 _CALM_S = 120.0
 
-#: Further exact runs, of which one has to match a run that has another number of alarms.
+#: Counts in which exact runs differ too: a response can race with a heartbeat or a time limit.
+_RACY_COUNTS = ("alarms", "errors")
+#: Further exact runs, of which one has to match in full if these counts differ.
 _OTHER_DRAWS = range(1, 5)
 
 #: Instant of the fault, by which power management has put hosts on standby, and its length.
@@ -63,8 +65,7 @@ def check_shortcuts(loaded: Loaded, findings: Findings) -> None:
     interval_s = max((site.heartbeat_interval_s, *(sender.every_s for sender in senders)))
     wrong = list(differences(exact, short, interval_s))
     is_right = not wrong
-    if exact.outcomes.get("alarms") != short.outcomes.get("alarms"):
-        # Two messages can race, so exact runs also differ in whether they raise a brief alarm.
+    if wrong and any(exact.outcomes.get(it) != short.outcomes.get(it) for it in _RACY_COUNTS):
         others = (_exact_run_with_other_delays(loaded, draw) for draw in _OTHER_DRAWS)
         is_right = any(not any(differences(other, short, interval_s)) for other in others)
     findings.expect("shortcuts.figures", is_right, "; ".join(wrong[:4]))
