@@ -7,5 +7,5 @@ file:
   storage:
     arrays: [{name: san-1, datastores: [{name: ds-1, capacity: 2TiB}]}]
 script:
-- {after_s: 6.5, fault: flapping, target: san-1, lasts_s: 20, options: {direction: both, down: 6s, up: 5s}}
+- {after_s: 7.5, fault: flapping, target: san-1, lasts_s: 20, options: {direction: both, down: 6s, up: 5s}}
 check: watchers
