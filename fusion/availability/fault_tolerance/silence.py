@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 #: Number of messages in a timeout, so that single late ones are no silence.
-CHECKS = 8
+CHECKS_PER_TIMEOUT = 8
 
 
 class Silence:

@@ -12,7 +12,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import pairs_pb2 as pb
 from cluster.rpc.v1 import pairs_pb2_grpc
 from cluster.runtime.network import Network, Plane, Stubs
-from fusion.availability.fault_tolerance.silence import CHECKS
+from fusion.availability.fault_tolerance.silence import CHECKS_PER_TIMEOUT
 
 if TYPE_CHECKING:
     from cluster.roles.agent.fault_tolerance.primary import Primary
@@ -81,7 +81,8 @@ class PairHeartbeats(pairs_pb2_grpc.PairPeersServicer):
         self, stubs: Stubs[pairs_pb2_grpc.PairPeersStub], process: str, pairs: Sequence[Primary]
     ) -> None:
         request = pb.PairBeat(pairs=[pair.request.pair for pair in pairs])
-        sent_s, limit_s = self._clock.now(), CHECKS * min(pair.silence.check_s for pair in pairs)
+        sent_s = self._clock.now()
+        limit_s = CHECKS_PER_TIMEOUT * min(pair.silence.check_s for pair in pairs)
         try:
             reply = await stubs[process].Beat(request, timeout=limit_s)
         except grpc.aio.AioRpcError:

@@ -37,7 +37,7 @@ from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.overhead import PRESENT
 from fusion.availability.fault_tolerance.primary import EpochChange, Phase, PrimaryStateMachine
-from fusion.availability.fault_tolerance.silence import CHECKS, Silence
+from fusion.availability.fault_tolerance.silence import CHECKS_PER_TIMEOUT, Silence
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
 from fusion.hosts.memory.spec import PAGE_BYTES
@@ -82,7 +82,7 @@ class Primary:
         self.state = PairState(epoch=copy.epoch)
         self.figures = Figures()
         self.silence = Silence(
-            request.settings.timeout_s, request.settings.timeout_s / CHECKS, now_s
+            request.settings.timeout_s, request.settings.timeout_s / CHECKS_PER_TIMEOUT, now_s
         )
         self.beat_s = now_s  # of the last heartbeat
         self._course = PrimaryStateMachine(request.epochs)

@@ -28,7 +28,7 @@ from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.primary import Phase
-from fusion.availability.fault_tolerance.silence import CHECKS, Silence
+from fusion.availability.fault_tolerance.silence import CHECKS_PER_TIMEOUT, Silence
 from fusion.availability.fault_tolerance.standby import StandbyStateMachine
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.hosts.memory.ram import ReceivedRam
@@ -52,7 +52,7 @@ class Standby:
         self.epoch = begin.epoch_there
         self.state = PairState()
         timeout_s = begin.timeout_s or math.inf
-        self.silence = Silence(timeout_s, timeout_s / CHECKS, context.clock.now())
+        self.silence = Silence(timeout_s, timeout_s / CHECKS_PER_TIMEOUT, context.clock.now())
         self._begin = begin
         self.spec = parse_vm_spec(begin.vm, begin.spec)
         if not self.spec.volumes:
