@@ -1,8 +1,15 @@
-"""Remedies: the change of a datacenter that helps against each sort of weakness."""
+"""Remedies: the advice and the file edits that help against each sort of outage.
+
+- A ``Sort`` is a class of causes that share a remedy, such as "no room to restart the VM".
+- A ``Reason`` is one case of a sort. Its ``about`` names the VM, cluster, array or other part that
+  it concerns. ``remedy_for`` returns the advice for it, fitted to the datacenter.
+- An *edit* is a change of the datacenter file, which ``chaos run --remedies`` tests. The functions
+  that propose edits get a ``Weakness``: the details of one cause of downtime in an experiment.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from cluster.tools.remedies import (
@@ -23,7 +30,7 @@ from fusion.chaos.faults.shared_planes import bonds_of, hosts_cut_off
 from fusion.chaos.faults.uplinks import physical_switches_of
 from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability.lost_votes import more_votes
-from fusion.spec import AdmissionKind, Datacenter, RestartPriority, StorageFault
+from fusion.spec import Admission, AdmissionKind, Datacenter, RestartPriority, StorageFault
 
 
 class Remedy(NamedTuple):
@@ -33,13 +40,14 @@ class Remedy(NamedTuple):
     edits: Sequence[Callable[[Weakness, WrittenDatacenter], Iterator[Edit]]] = ()
 
 
-#: The advice names no VM, so that a weak spot of many services has few remedies.
+#: The usual remedy for each sort. It names no VM, so that services with the same problem share it.
 REMEDIES: Mapping[Sort, Remedy] = {
     Sort.ONE_RACK: Remedy(
         "move some hosts to a second rack, or specify their actual racks in the file"
     ),
     Sort.NETWORK: Remedy("give the management network a second, independent path"),
     Sort.NO_QUORUM: Remedy("add a vote", [edits.add_arbiter]),
+    # Volumes were lost with the disks that held them.
     Sort.LOST: Remedy("keep the volumes in a pool or on an array, and keep backups elsewhere"),
     Sort.OLD_COPY: Remedy("replicate more often, or keep the volumes in a pool or on an array"),
     Sort.MONITORS: Remedy("give the pool more monitors"),
@@ -54,6 +62,7 @@ REMEDIES: Mapping[Sort, Remedy] = {
         "VMs on different hosts, with a short vrm.takeover",
         [edits.enable_host_autonomy],
     ),
+    # A host lost quorum and its watchdog reset it, with VMs that nothing restarts.
     Sort.WATCHDOG: Remedy("enable HA (ha: true), or keep HA-enabled VMs off such hosts"),
     Sort.TOGETHER: Remedy(
         "separate the VMs with an anti-affinity (keep-apart) rule, across racks if they share one",
@@ -72,6 +81,7 @@ REMEDIES: Mapping[Sort, Remedy] = {
     Sort.NO_ROOM: Remedy(
         "add memory or a host, or reserve capacity with admission control", [edits.add_host]
     ),
+    # The host with room was switched off to save power, and has to boot first.
     Sort.STANDBY: Remedy("raise least_hosts in power_management, or shorten the hosts' boot time"),
     Sort.PRIORITY: Remedy("give the VM a higher restart_priority than the others, or add capacity"),
     Sort.HA: Remedy("enable HA (ha: true)", [edits.enable_ha]),
@@ -99,6 +109,7 @@ REMEDIES: Mapping[Sort, Remedy] = {
         [edits.thicken_volumes],
     ),
     Sort.GUEST: Remedy("set the VM's on_guest_fault to restart", [edits.restart_guests]),
+    # The VM comes back by itself, but timers and boots take too long.
     Sort.SLOW: Remedy(
         "add a second VM to cover the outage", [edits.shorten_delay, edits.protect_vms]
     ),
@@ -133,7 +144,8 @@ REMEDIES: Mapping[Sort, Remedy] = {
     Sort.OTHER: Remedy(""),
 }
 
-#: Sorts whose advice names the failed part. Edits against other sorts only limit the harm.
+#: Sorts whose advice fixes the part that failed, such as a switch. An edit for another sort may
+#: make the experiment pass, but only limits the harm, so this advice is still shown beside it.
 OF_FAILED_PARTS = (
     Sort.NETWORK,
     Sort.SWITCH,
@@ -146,15 +158,16 @@ OF_FAILED_PARTS = (
     Sort.SNAPSHOT,
 )
 
-#: Edits against a failed condition whose cause no account of an outage has, by its figure.
+#: Edits for an experiment's conditions that can fail without any outage, such as a latency limit.
+#: The key is the measurement (figure) that the condition limits.
 EDITS_BY_FIGURE: Mapping[str, Callable[[Shortfall, WrittenDatacenter], Iterator[Edit]]] = {
     **dict.fromkeys((READY_SHARE, "cpu_used_share", LATENCY), load_edits.add_processors),
     "orders_s": order_edits.remove_obstacles,
     **dict.fromkeys(("copy_age_s", "rpo_s", "site_rto_s"), site_edits.speed_up_line),
 }
 
-#: Advice against ``Sort.SLOW`` where operators can shorten the longest wait.
-_OF_TIMERS: Mapping[WaitCause, str] = {
+#: Advice for ``Sort.SLOW``, by the cause of the longest wait.
+_ADVICE_BY_WAIT: Mapping[WaitCause, str] = {
     WaitCause.GUEST_BOOT: "shorten the boot time, or add a VM to cover the outage",
     WaitCause.ARRAY_BOOT: "give the array its own power supply, or add a VM on other storage",
     WaitCause.START_DELAY: "shorten autostart_delay, or enable HA (ha: true)",
@@ -165,11 +178,11 @@ _OF_TIMERS: Mapping[WaitCause, str] = {
     WaitCause.STORAGE_DELAY: "shorten storage_fault_delay, or add a VM to cover the outage",
 }
 
-#: It prevents the failure, so it also helps VMs that nothing would restart.
+#: Advice that begins like this prevents the failure, so it also helps VMs without HA.
 _SECOND_PATH = "give each host a second path"
 
-#: Remedies in place of settings that a platform lacks, or has under another name.
-_OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
+#: Advice for platforms that lack the setting in the usual remedy, or have another name for it.
+_ADVICE_BY_PLATFORM: Mapping[str, Mapping[Sort, str]] = {
     "proxmox": {
         Sort.NETWORK: "give Corosync a second link, on another network",
         Sort.NO_ROOM: "add memory or a host",
@@ -189,8 +202,8 @@ _OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
     },
 }
 
-#: Remedies for a datacenter that has a setting of the usual ones.
-_FURTHER: Mapping[Sort, str] = {
+#: Advice for when the usual remedy is already in place, or would not help.
+_NEXT_ADVICE: Mapping[Sort, str] = {
     Sort.STORAGE_FAULT: f"{_SECOND_PATH} to its storage",
     Sort.ARRAY: "add a VM on another array that can take over",
     Sort.QUEUE: "spread the VMs across more hosts",
@@ -201,42 +214,20 @@ _FURTHER: Mapping[Sort, str] = {
 }
 
 
-def _has_spare_switches(reason: Reason, datacenter: Datacenter) -> bool:
-    """Return whether no host depends on just one of the switches that have failed."""
-    named = {reason.about, *reason.lost}
-    failed = [switch for switch in physical_switches_of(datacenter) if switch in named]
-    cut_off = (hosts_cut_off(datacenter, plane, [switch]) for switch in failed for plane in PLANES)
-    return bool(failed) and not any(cut_off)
+def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
+    """Return the advice against ``reason``, with a note on HA or autostart where that matters."""
+    if reason.sort is Sort.NO_VRM:
+        return _advice_without_vrm(datacenter)
+    advice = _most_specific_advice(reason, datacenter)
+    if reason.needs_ha and not advice.startswith(_SECOND_PATH):
+        return f"{advice}; the VMs also need HA (ha: true)"
+    if reason.sort in (Sort.HA, Sort.WATCHDOG) and reason.autostart:
+        return f"{advice}; with autostart, a VM at least comes back with its host"
+    return advice
 
 
-def _is_applied(reason: Reason, datacenter: Datacenter) -> bool:
-    """Return whether ``datacenter`` has a setting that the usual remedy names."""
-    vm = next((it.spec for it in datacenter.vms if it.spec.name == reason.about), None)
-    match reason.sort:
-        case Sort.ARRAY:
-            return any(it.standby for it in datacenter.arrays if it.name == reason.about)
-        case Sort.STORAGE_FAULT:
-            clusters = (it for it in datacenter.clusters if it.name == reason.about)
-            return any(it.storage_fault is StorageFault.RESTART for it in clusters)
-        case Sort.SWITCH:
-            return _has_spare_switches(reason, datacenter)
-        case Sort.UPLINK:
-            sizes = (len(cards) for plane in PLANES for cards in bonds_of(datacenter, plane))
-            return min(sizes, default=0) > 1
-        case Sort.QUEUE if vm is not None:
-            return vm.restart_priority is RestartPriority.HIGH
-        case Sort.NO_ROOM if vm is not None:
-            clusters = (it for it in datacenter.clusters if it.name == vm.cluster)
-            # Admission control that counts reservations would keep no memory free.
-            admissions = (it.admission for it in clusters)
-            return any(
-                it.kind is not AdmissionKind.NONE or it.counts_reservations for it in admissions
-            )
-    return False
-
-
-def _for_restarts(datacenter: Datacenter) -> str:
-    """Return what helps if restarts wait for the VRM."""
+def _advice_without_vrm(datacenter: Datacenter) -> str:
+    """Return what helps if restarts wait for a VRM that is down."""
     autonomy = "enable host autonomy (vrm: {needed_for_ha: false})"
     if datacenter.standby_vrm:
         return "add a VM on another host"
@@ -247,21 +238,52 @@ def _for_restarts(datacenter: Datacenter) -> str:
     return REMEDIES[Sort.NO_VRM].advice
 
 
-def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
-    """Return what helps against ``reason``."""
+def _most_specific_advice(reason: Reason, datacenter: Datacenter) -> str:
     sort = reason.sort
-    if sort is Sort.NO_VRM:
-        return _for_restarts(datacenter)
-    remedy = _OF_PLATFORMS.get(datacenter.platform, {}).get(sort) or REMEDIES[sort].advice
-    if sort is Sort.SLOW:
-        remedy = _OF_TIMERS.get(reason.cause, remedy)
-    if _is_applied(reason, datacenter):
-        remedy = _FURTHER[sort]
-    remedy = reason.remedy or remedy
     if sort is Sort.NO_QUORUM:
-        remedy = more_votes(datacenter, reason.about, reason.lost)
-    if reason.needs_ha and not remedy.startswith(_SECOND_PATH):
-        return f"{remedy}; the VMs also need HA (ha: true)"
-    if sort in (Sort.HA, Sort.WATCHDOG) and reason.autostart:
-        return f"{remedy}; with autostart, a VM at least comes back with its host"
-    return remedy
+        cluster, lost_hosts = reason.about, reason.lost
+        return more_votes(datacenter, cluster, lost_hosts)
+    if reason.remedy:
+        return reason.remedy
+    if _is_usual_remedy_exhausted(reason, datacenter):
+        return _NEXT_ADVICE[sort]
+    if sort is Sort.SLOW and reason.cause in _ADVICE_BY_WAIT:
+        return _ADVICE_BY_WAIT[reason.cause]
+    return _ADVICE_BY_PLATFORM.get(datacenter.platform, {}).get(sort) or REMEDIES[sort].advice
+
+
+def _is_usual_remedy_exhausted(reason: Reason, datacenter: Datacenter) -> bool:
+    """Return whether the setting in the usual remedy is already in place, or would not help."""
+    vm = next((it.spec for it in datacenter.vms if it.spec.name == reason.about), None)
+    match reason.sort:
+        case Sort.ARRAY:
+            return any(it.standby for it in datacenter.arrays if it.name == reason.about)
+        case Sort.STORAGE_FAULT:
+            clusters = (it for it in datacenter.clusters if it.name == reason.about)
+            return any(it.storage_fault is StorageFault.RESTART for it in clusters)
+        case Sort.SWITCH:
+            return _are_switches_redundant({reason.about, *reason.lost}, datacenter)
+        case Sort.UPLINK:
+            nic_counts = (len(nics) for plane in PLANES for nics in bonds_of(datacenter, plane))
+            return min(nic_counts, default=0) > 1
+        case Sort.QUEUE if vm is not None:
+            return vm.restart_priority is RestartPriority.HIGH
+        case Sort.NO_ROOM if vm is not None:
+            clusters = (it for it in datacenter.clusters if it.name == vm.cluster)
+            return any(not _would_enabling_help(it.admission) for it in clusters)
+    return False
+
+
+def _are_switches_redundant(failed_parts: Collection[str], datacenter: Datacenter) -> bool:
+    """Return whether switches have failed, none of which would cut off a host on its own."""
+    failed = [switch for switch in physical_switches_of(datacenter) if switch in failed_parts]
+    cut_off = (hosts_cut_off(datacenter, plane, [switch]) for switch in failed for plane in PLANES)
+    return bool(failed) and not any(cut_off)
+
+
+def _would_enabling_help(admission: Admission) -> bool:
+    """Return whether admission control is off, and would keep memory free if it were on.
+
+    It wouldn't if it counts only the VMs' reservations instead of their memory.
+    """
+    return admission.kind is AdmissionKind.NONE and not admission.counts_reservations
