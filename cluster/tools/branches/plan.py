@@ -62,7 +62,7 @@ class BranchPlan:
 
     def _changes(self, scene: Scene) -> list[tuple[str, tuple[RunChange, ...]]]:
         common = tuple(LeftOutFault(scene.at_s, fault) for fault in self.left_out)
-        later = replace(scene, changes=scene.changes + len(common))
+        later = replace(scene, change_count=scene.change_count + len(common))
         names = [f"without {' '.join(text.split())}" for text in self.without]
         if not self.texts:
             return [("; ".join(names), common)]
@@ -131,7 +131,7 @@ def _scene(manifest: Manifest, at_s: float) -> Scene:
         datacenter=request.datacenter,
         vms=tuple(planned.spec.name for planned in request.datacenter.vms),
         faults=_faults(request),
-        changes=len(request.changes),
+        change_count=len(request.changes),
         expected=request.orders_every_s is not None or bool(request.changes),
     )
 

@@ -1,4 +1,16 @@
-"""Changes of one branch: ``migrate db-01; set default drs.automation=off``."""
+"""Parser for the changes of a branch: ``migrate db-01; set default drs.automation=off``.
+
+A *branch* repeats a recorded run up to some instant, and continues it with changes. A ``Scene`` is
+the run at that instant: it has the hosts, VMs and faults that the text can name.
+
+Semicolons separate the changes, and the first word of each gives its kind:
+
+- ``set`` changes settings, and ``policy`` replaces a policy;
+- ``without`` leaves out a fault of the recorded run;
+- ``fault``, or just a fault kind such as ``host_crash``, adds a fault;
+- a *command* is an operator's ``fusion`` command line, such as ``vm migrate db-01``;
+- a *request* is a short form for a common operation, such as ``migrate db-01``.
+"""
 
 from __future__ import annotations
 
@@ -18,8 +30,8 @@ from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, InvalidInput
 
-_REQUESTS = (*OF_VMS, *OF_HOSTS)
-_OTHERS = ("set", "policy", "without", "fault")
+_REQUEST_WORDS = (*OF_VMS, *OF_HOSTS)
+_KEYWORDS = ("set", "policy", "without", "fault")
 
 #: Characters that word processors write in place of those of a keyboard.
 _TYPOGRAPHY = str.maketrans(
@@ -28,33 +40,36 @@ _TYPOGRAPHY = str.maketrans(
 
 
 def changes_of(text: str, scene: Scene) -> tuple[RunChange, ...]:
-    """Return the changes in ``text``, which semicolons join.
+    """Return the changes in ``text``, in their order.
 
-    Raises ``FusionError`` with a sentence that begins with the mistaken one.
+    Raises ``FusionError`` with a message that begins with the invalid change.
     """
     found: list[RunChange] = []
     for words in _split(text):
+        # Request IDs contain the number of earlier changes, which keeps them unique.
+        scene_so_far = replace(scene, change_count=scene.change_count + len(found))
         try:
-            found += _changes(words, replace(scene, changes=scene.changes + len(found)))
-        except FusionError as mistake:
-            raise type(mistake)(f"{' '.join(words)}: {mistake}") from None
+            found += _parse_change(words, scene_so_far)
+        except FusionError as error:
+            raise type(error)(f"{' '.join(words)}: {error}") from None
     if not found:
         raise InvalidInput("a branch needs a change; for example, 'migrate db-01'")
     return tuple(found)
 
 
 def faults_in(text: str, scene: Scene) -> Sequence[Fault]:
-    """Return the faults of the run that ``text`` describes, such as ``host_crash cna-03``.
+    """Return the run's faults that a value of ``--without`` names, such as ``host_crash cna-03``.
 
+    The value may also be written like the change, with ``without`` in front.
     Raises ``FusionError``.
     """
     found: list[Fault] = []
     for words in _split(text):
         rest = words[1:] if words[0].lower() == "without" else words
         try:
-            found += faults_of(_kind(rest), rest[1:], scene)
-        except FusionError as mistake:
-            raise type(mistake)(f"{' '.join(words)}: {mistake}") from None
+            found += faults_of(_fault_kind(rest), rest[1:], scene)
+        except FusionError as error:
+            raise type(error)(f"{' '.join(words)}: {error}") from None
     if not found:
         raise InvalidInput("specify a fault, for example host_crash cna-03")
     return found
@@ -79,46 +94,52 @@ def _split(text: str) -> Iterator[list[str]]:
         yield words
 
 
-def _changes(words: Sequence[str], scene: Scene) -> Sequence[RunChange]:
-    first, rest = _word(words[0]), words[1:]
+def _parse_change(words: Sequence[str], scene: Scene) -> Sequence[RunChange]:
+    """Return the change in ``words``; there are several if it has several targets."""
+    first, rest = _normalised(words[0]), words[1:]
     if first == "set":
         return settings(rest, scene)
     if first == "policy":
         return [replaced_policy(rest, scene)]
     if first == "without":
-        return [*left_out_faults(_kind(rest), rest[1:], scene)]
+        return [*left_out_faults(_fault_kind(rest), rest[1:], scene)]
     if first == "fault":
-        return [added_fault(_kind(rest), rest[1:], scene)]
-    if begins_order(first):
+        return [added_fault(_fault_kind(rest), rest[1:], scene)]
+    is_command = begins_order(first)
+    if is_command:
         return [*commands(words, scene)]
-    if first in _REQUESTS and not _is_fault(first, rest, scene):
+    if first in _REQUEST_WORDS and not _means_fault(first, rest, scene):
         return [*requests(first, rest, scene)]
-    return [added_fault(_kind(words), rest, scene)]
+    return [added_fault(_fault_kind(words), rest, scene)]
 
 
-def _word(written: str) -> str:
+def _normalised(written: str) -> str:
     word = written.lower().replace("-", "_")
     return SYNONYMS.get(word, word)
 
 
-def _is_fault(word: str, rest: Sequence[str], scene: Scene) -> bool:
-    """Return whether ``word``, which names a request and a fault, means the fault here: one with a
-    duration, or the reboot of a host.
+def _means_fault(word: str, rest: Sequence[str], scene: Scene) -> bool:
+    """Return whether the request ``word`` means the fault of the same name here.
+
+    ``power_off`` and ``reboot`` are both. Only a fault has a duration, and only the fault
+    ``reboot`` applies to hosts.
     """
     if word not in list(FaultKind):
         return False
     hosts = {name.lower() for name in scene.parties.all_of((PartyRole.HOST,))}
-    reboots = word not in OF_HOSTS and any(each.lower() in hosts for each in rest)
-    return reboots or any(each.lower().lstrip("-") in ("for", "lasts") for each in rest)
+    names_host = any(each.lower() in hosts for each in rest)
+    is_request_for_vms = word not in OF_HOSTS
+    has_duration = any(each.lower().lstrip("-") in ("for", "lasts") for each in rest)
+    return has_duration or (names_host and is_request_for_vms)
 
 
-def _kind(words: Sequence[str]) -> FaultKind:
+def _fault_kind(words: Sequence[str]) -> FaultKind:
     if not words:
         raise InvalidInput(f"specify a fault kind, for example {FaultKind.HOST_CRASH}")
-    word = _word(words[0])
+    word = _normalised(words[0])
     if word in list(FaultKind):
         return FaultKind(word)
-    possible = [*_REQUESTS, *_OTHERS, *FaultKind]
+    possible = [*_REQUEST_WORDS, *_KEYWORDS, *FaultKind]
     close = closest(word, possible)
     hint = f"did you mean {close}?" if close else f"use a command or one of {', '.join(possible)}"
     raise InvalidInput(f"{words[0]!r} is neither a request nor a fault; {hint}")

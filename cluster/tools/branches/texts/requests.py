@@ -64,7 +64,7 @@ def commands(words: Sequence[str], scene: Scene) -> Iterator[GivenOrder]:
 
 
 def _request_id(scene: Scene, number: int) -> str:
-    return f"branch-{scene.at_s:g}-{scene.changes}-{number}"
+    return f"branch-{scene.at_s:g}-{scene.change_count}-{number}"
 
 
 def _with_destination(words: list[str], scene: Scene) -> tuple[list[str], str]:

@@ -21,7 +21,7 @@ class Scene:
     """A run at the instant of a branch; it goes on until ``end_s``.
 
     ``vms`` exist there. Before that instant is reached, they are only ``expected``, and there may
-    be others. ``faults`` are all that the run has. ``changes`` is the number of its changes.
+    be others. ``faults`` are all that the run has. It has ``change_count`` changes so far.
     """
 
     at_s: float
@@ -29,7 +29,7 @@ class Scene:
     datacenter: Datacenter
     vms: tuple[str, ...]
     faults: tuple[Fault, ...] = ()
-    changes: int = 0
+    change_count: int = 0
     expected: bool = False
 
     @cached_property
