@@ -1,4 +1,9 @@
-"""States and figures of VMs, shared by several dashboards."""
+"""Colours, queries and tables about VMs that several Grafana dashboards share.
+
+Queries are in PromQL. A ``selector`` is a list of label matchers that picks VMs, and ``HERE`` is
+the matcher for the dashboard's datacenter. A ``Palette`` pairs names with colours. Grafana colours
+by number, so a query returns each VM's state as its index in the palette.
+"""
 
 from __future__ import annotations
 
@@ -9,44 +14,49 @@ from cluster.telemetry.observe.tables import Column, Table
 from fusion.vms.states import VmState
 
 _AT_REST = (VmState.STOPPED, VmState.PAUSED, VmState.HIBERNATED)
-_OTHERS = (state for state in VmState if state not in (VmState.RUNNING, VmState.UNKNOWN, *_AT_REST))
+_IN_TRANSITION = (
+    state for state in VmState if state not in (VmState.RUNNING, VmState.UNKNOWN, *_AT_REST)
+)
 
 #: From the best state to the worst.
 VM_COLOURS: Palette = (
     (VmState.RUNNING.value, Colour.GOOD),
     *((state.value, Colour.IDLE) for state in _AT_REST),
-    *((state.value, Colour.BUSY) for state in _OTHERS),
+    *((state.value, Colour.BUSY) for state in _IN_TRANSITION),
     (VmState.UNKNOWN.value, Colour.BAD),
 )
 
-#: A VM that its host has frozen is in the state paused, like one that an operator has paused.
+#: The states, plus "frozen": halted by its host because its storage is unavailable. The state of
+#: such a VM is paused, as if an operator had paused it, but it must stand out.
 SHOWN_VM_STATES: Palette = (*VM_COLOURS, ("frozen", Colour.BAD))
 
-#: Outcomes of requests of clients.
-OUTCOMES: Palette = (
+#: Outcomes of the requests that clients send to VMs, for the dashboards' request charts.
+REQUEST_OUTCOME_COLOURS: Palette = (
     ("answered", Colour.GOOD),
     ("unavailable", Colour.BAD),
     ("timed-out", Colour.WARN),
     ("not-found", Colour.IDLE),
-    ("outdated", Colour.BUSY),
+    ("outdated", Colour.BUSY),  # answered by a stale copy of the VM, and so ignored
     ("failed", Colour.TIME),
-    ("unsent", Colour.PLAIN),
+    ("unsent", Colour.PLAIN),  # due during an outage, while the client was still waiting
 )
 
 
 def vm_states(selector: str) -> str:
-    """Return the states of the selected VMs as places in ``SHOWN_VM_STATES``."""
-    frozen = (
-        f'fusion_vm_state{{{selector}, state="paused"}} * {len(VM_COLOURS)}'
+    """Return a query for the state of each selected VM, as an index into ``SHOWN_VM_STATES``."""
+    # ``fusion_vm_state`` is 1 for a VM's state, so multiplying it by an index gives that index.
+    state_names = [name for name, _ in VM_COLOURS]
+    index_of_state = numbered("fusion_vm_state", selector, "state", state_names)
+    frozen_index = len(VM_COLOURS)
+    index_if_frozen = (
+        f'fusion_vm_state{{{selector}, state="paused"}} * {frozen_index}'
         f' and on (vm) fusion_vrm_vm_down{{{HERE}, reason="frozen"}}'
     )
-    return f"{frozen}\nor " + numbered(
-        "fusion_vm_state", selector, "state", [name for name, _ in VM_COLOURS]
-    )
+    return f"{index_if_frozen}\nor {index_of_state}"  # the left side takes precedence
 
 
 def vms_now(title: str, selector: str, absent: str) -> Table:
-    """Return the table of the selected VMs."""
+    """Return the table of the selected VMs. It shows the text ``absent`` if there are none."""
     return Table(
         title,
         "VMs as currently reported by their hosts. Click a VM to open its dashboard.",
@@ -67,12 +77,13 @@ def vms_now(title: str, selector: str, absent: str) -> Table:
 
 def restarted_vms(selector: str) -> Table:
     """Return the table with the last restart of each selected VM."""
-    restarts = of_selected_hosts(f"fusion_vrm_vm_restarted_seconds{{{selector}}}", "host")
+    # Only restarts on hosts in the clusters that the viewer has selected on the dashboard.
+    restarted_at = of_selected_hosts(f"fusion_vrm_vm_restarted_seconds{{{selector}}}", "host")
     return Table(
         "HA restarts",
         "Each VM's last restart: which host it was lost on and why, its new host, and how long "
         "ago it happened (emulated).",
-        (Column(f"{NOW} - {restarts}", "ago", Unit.DURATION),),
+        (Column(f"{NOW} - {restarted_at}", "ago", Unit.DURATION),),
         absent="No restarts, or the VRM is not responding",
         labels=("vm_name", "source", "cause", "host"),
         order=("ago",),

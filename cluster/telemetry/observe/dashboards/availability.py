@@ -43,7 +43,7 @@ from cluster.telemetry.observe.queries import (
 from cluster.telemetry.observe.request_shares import REQUESTS, UNSENT, answered_share
 from cluster.telemetry.observe.tables import Bars
 from cluster.telemetry.observe.vm_states import (
-    OUTCOMES,
+    REQUEST_OUTCOME_COLOURS,
     restarted_vms,
 )
 from cluster.telemetry.observe.vrm_gaps import NO_VRM, VRM_IS_SILENT, with_unknown_state
@@ -123,7 +123,7 @@ _CLIENTS = PanelRow(
             ),
             Unit.PER_SECOND,
             stacked=True,
-            colours=OUTCOMES,
+            colours=REQUEST_OUTCOME_COLOURS,
         ),
         Lines(
             "Latency",

@@ -23,7 +23,7 @@ from cluster.telemetry.observe.queries import (
 )
 from cluster.telemetry.observe.request_shares import UNSENT
 from cluster.telemetry.observe.vm_states import (
-    OUTCOMES,
+    REQUEST_OUTCOME_COLOURS,
     SHOWN_VM_STATES,
     restarted_vms,
     vm_states,
@@ -169,7 +169,7 @@ _CLIENTS = PanelRow(
                 Query(f"sum(rate({UNSENT}{{{_OF_CLIENTS}}}[$__rate_interval]))", "unsent"),
             ),
             Unit.PER_SECOND,
-            colours=OUTCOMES,
+            colours=REQUEST_OUTCOME_COLOURS,
             absent=_NO_CLIENT,
         ),
         Lines(

@@ -19,7 +19,7 @@ from cluster.telemetry.observe.grafana import dashboard_json
 from cluster.telemetry.observe.host_states import HOST_COLOURS
 from cluster.telemetry.observe.prometheus import alerts_yaml
 from cluster.telemetry.observe.timing import Timing
-from cluster.telemetry.observe.vm_states import OUTCOMES, VM_COLOURS
+from cluster.telemetry.observe.vm_states import REQUEST_OUTCOME_COLOURS, VM_COLOURS
 from fusion.hosts.states import HostState
 from fusion.vms.guest.client_log import RequestOutcome
 from fusion.vms.states import VmState
@@ -108,7 +108,7 @@ def test_every_state_has_a_colour() -> None:
     assert dict(HOST_COLOURS).keys() == {state.value for state in HostState}
     assert dict(VM_COLOURS).keys() == {state.value for state in VmState}
     outcomes = {each.name.lower().replace("_", "-") for each in RequestOutcome}
-    assert dict(OUTCOMES).keys() == {*outcomes, "unsent"}
+    assert dict(REQUEST_OUTCOME_COLOURS).keys() == {*outcomes, "unsent"}
 
 
 def test_a_number_without_a_threshold_is_not_green() -> None:
