@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from fusion.errors import InvalidInput
 from fusion.spec import GIB, Constant, CpuQos, VmSpec
-from fusion.vms.hot_plug.automatic import Loads, busy_vcpus, decide, vcpus_of
+from fusion.vms.hot_plug.automatic import LoadTimers, busy_vcpus, decide, vcpus_of
 from fusion.vms.hot_plug.spec import GuestSystem, ScaleBounds, parse_bounds
 
 STEP_S = 10.0
@@ -20,7 +20,7 @@ STEP_S = 10.0
 def scaled(work: list[float], vcpus: int = 2, bounds: tuple[int, int] = (2, 8)) -> list[int]:
     """Return the vCPUs of a VM after each step, with ``work`` for that many vCPUs."""
     least, most = (np.array([bound]) for bound in bounds)
-    loads, seen = Loads.none(1, 0.0), []
+    loads, seen = LoadTimers.started(1, 0.0), []
     for step, wanted in enumerate(work, start=1):
         used = np.array([min(wanted, vcpus)], dtype=np.float64)
         loads, now = decide(
