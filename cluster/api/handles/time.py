@@ -1,4 +1,10 @@
-"""Emulated time of a datacenter."""
+"""The library's ``Datacenter.time``: reads, pauses, speeds up and advances emulated time.
+
+In *quiet time* only routine messages such as heartbeats are sent, so a simulation can skip it.
+
+The attributes below are annotations without values. Their base class ``Fields`` looks each one up
+on access in ``_row()``, the dictionary that the matching command prints with ``--json``.
+"""
 
 from __future__ import annotations
 
@@ -23,14 +29,15 @@ __all__ = ["Obstacle", "SkippedTime", "Time"]
 
 
 class Obstacle(Record):
-    """A reason why time wasn't skipped."""
+    """Something that kept a simulation from skipping time, such as a migration."""
 
     why: str
+    #: Emulated time that wasn't skipped because of it.
     lasted_s: float
 
 
 class SkippedTime(Record):
-    """The quiet time that was skipped while time advanced."""
+    """The quiet time, with only routine messages, that was skipped while time advanced."""
 
     skipped_s: float
     #: The remaining time by cause, longest first; empty without ``skip_quiet``.
@@ -38,13 +45,16 @@ class SkippedTime(Record):
 
 
 def pass_time(
-    driver: Driver, duration: Duration, skip_quiet: bool, exact: Callable[[float], None]
+    driver: Driver,
+    duration: Duration,
+    skip_quiet: bool,
+    run_without_skipping: Callable[[float], None],
 ) -> SkippedTime:
-    """Let ``duration`` pass, by ``exact`` unless quiet time is to be skipped."""
+    """Check the caller's arguments, let ``duration`` pass, and return what was skipped."""
     duration_s = values.duration(duration, "duration")
     if values.switch(skip_quiet, "skip_quiet"):
         return SkippedTime(skipped_row(driver.run_skipping(duration_s)))
-    exact(duration_s)
+    run_without_skipping(duration_s)
     return SkippedTime({"skipped_s": 0.0, "not_skipped": []})
 
 
@@ -53,64 +63,76 @@ class TimeFields(Fields):
 
     #: Emulated seconds since the launch.
     now_s: float
-    #: Target speed in emulated seconds per second, and the speed reached in the last ten seconds.
+    #: Target speed, in emulated seconds per second.
     speed: float
+    #: Speed reached in the last ten seconds.
     reached_speed: float
     paused: bool
     #: Whether the machine is too slow for the speed.
     behind: bool
     #: The slowest process, if time is waiting for it.
     waits_for: str | None
+    #: Whether time has stopped because the disk is full.
     waits_for_disk: bool
     #: Whether it runs on several machines, where time can't be controlled.
     follows_wall_clock: bool
-    #: Wall time spent paused or waiting since the launch, by cause.
+    #: Wall time spent paused since the launch.
     paused_s: float
+    #: Wall time spent waiting for disk space.
     disk_s: float
+    #: Wall time spent waiting for processes to start.
     starting_s: float
+    #: Wall time spent waiting for slow processes to catch up.
     behind_s: float
+    #: Wall time lost while the launcher, which lets time pass, was itself stalled.
     stalled_s: float
 
 
 class Time(Driven, TimeFields):
-    """Emulated time, which advances automatically (in a simulation, once a port is open).
+    """Emulated time of a datacenter.
 
-    ``run``, ``wait_until`` and operations advance a simulation's time even while it is paused.
+    In a live datacenter it advances by itself. In a simulation it does so only once the simulation
+    serves other programs, such as REST or gRPC clients, or runs real ones. ``Datacenter.run``,
+    ``Datacenter.wait_until`` and operations such as ``Vm.migrate`` advance a simulation's time
+    anyway, even while it is paused.
     """
 
     datacenter: str
 
     def pause(self) -> None:
         """Pause time. Queries still work."""
-        self._change(lambda it: it.pause(), lambda it: it.pause())
+        self._change(lambda pacer: pacer.pause(), lambda remote: remote.pause())
 
     def resume(self) -> None:
         """Resume time after a pause."""
-        self._change(lambda it: it.resume(), lambda it: it.resume())
+        self._change(lambda pacer: pacer.resume(), lambda remote: remote.resume())
 
     def set_speed(self, speed: float) -> None:
         """Set the emulated seconds per second, from 0.01 to 1000."""
         wanted = values.positive(speed, "speed")
         check_new_speed(wanted)
-        self._change(lambda it: it.set_speed(wanted), lambda it: it.set_speed(wanted))
+        self._change(lambda pacer: pacer.set_speed(wanted), lambda remote: remote.set_speed(wanted))
 
     def advance(self, duration: Duration, *, skip_quiet: bool = False) -> SkippedTime:
         """Advance time by ``duration`` as fast as possible, even while paused. Simulations only."""
         return pass_time(self._driver, duration, skip_quiet, self._advance)
 
     def _advance(self, duration_s: float) -> None:
-        self._change(lambda it: list(it.advance(duration_s)), lambda it: it.advance(duration_s))
+        self._change(
+            lambda pacer: list(pacer.advance(duration_s)), lambda remote: remote.advance(duration_s)
+        )
 
     def _change(
         self,
-        here: Callable[[Pacer], object],
-        elsewhere: Callable[[TimeControl], Coroutine[Any, Any, TimeStatus]],
+        in_this_process: Callable[[Pacer], object],
+        remotely: Callable[[TimeControl], Coroutine[Any, Any, TimeStatus]],
     ) -> None:
+        """Make a change through the pacer of a simulation in this process, or else remotely."""
         if (remote := self._driver.remote) is not None:
             control = remote.time_control()
-            self._driver.do(lambda _: elsewhere(control))
+            self._driver.do(lambda _: remotely(control))
         else:
-            here(embedded_of(self._driver).pacer)
+            in_this_process(embedded_of(self._driver).pacer)
 
     def _row(self) -> Row:
         remote = self._driver.remote
@@ -119,6 +141,7 @@ class Time(Driven, TimeFields):
 
     def _field(self, name: str) -> object:
         value = super()._field(name)
+        # If ``wait_until`` times out, its message lists the values that the condition has read.
         self._driver.note_read(f"time.{name}", value)
         return value
 
@@ -127,7 +150,7 @@ class Time(Driven, TimeFields):
 
 
 class WithTime(Driven):
-    """Part of ``Datacenter``."""
+    """Base class that gives ``Datacenter`` its attribute ``time``."""
 
     @property
     def time(self) -> Time:
@@ -135,6 +158,7 @@ class WithTime(Driven):
         return Time(self._driver)
 
 
+#: The library's counterpart of each ``fusion`` command, for the table in the library reference.
 COMMANDS = {
     "time": "Datacenter.time",
     "time advance": "Time.advance",
