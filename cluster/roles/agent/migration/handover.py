@@ -1,4 +1,15 @@
-"""Hand-over of a VM: the state of its guest beside memory, and the decision of its home array."""
+"""Hand-over of a VM to another host: the state that goes with it, and the call that commits it.
+
+A VM must never run on two hosts, even if they can't reach each other or the VRM. So storage decides
+who owns it: its *home array*, the one with its first volume, keeps its *epoch*, a number that rises
+with each change of owner. A hand-over asks that array to change the epoch, which it does only if
+the old one is still current. Migration, hibernation and fault tolerance all use it.
+
+After the memory pages, the source sends one last message, ``Final``. This module converts two of
+its parts: the ``GuestState``, and the ``MemoryOrigin``. Only a guest that was started from a memory
+snapshot has an origin. It names that snapshot and says how much the guest has written since: for
+how long at its usual rates (``writing_s``), and how much more due to a fault (``hogged_bytes``).
+"""
 
 from __future__ import annotations
 
@@ -21,36 +32,38 @@ log = Logger(__name__)
 #: The pause before the array is called again, as a share of the time limit of a call.
 RETRY_GAP = 0.125
 
-#: Counters as stored images have them. In place of the time that a boot still takes, a guest that
-#: hangs or has crashed has the negative number of its fault.
+#: Packed counters. Snapshots and hibernated VMs are stored in this layout, so it can't grow. Its
+#: last number therefore has two uses: the boot time left or, if negative, a guest fault's code.
 _COUNTERS = struct.Struct("<5d")
 
 
 @dataclass(frozen=True, slots=True)
 class GuestState:
-    """Counters of a VM, and the ledger in its guest's memory as ``LedgerTransfer`` packs it."""
+    """State that moves with a guest, besides its memory pages."""
 
     counters: VmCounters
+    #: The guest's application, to which clients append entries; packed by ``LedgerTransfer``.
     ledger: bytes
 
     def packed(self) -> bytes:
         """Return the state as bytes, for ``unpacked``."""
-        *numbers, booting_s, fault = astuple(self.counters)
-        return _COUNTERS.pack(*numbers, -fault if fault else booting_s) + self.ledger
+        *others, booting_s, fault = astuple(self.counters)
+        boot_or_fault = -fault if fault else booting_s
+        return _COUNTERS.pack(*others, boot_or_fault) + self.ledger
 
     @staticmethod
     def unpacked(data: bytes) -> GuestState:
         """Return the state in ``data``. Raises ``InvalidInput`` if it is too short."""
         if len(data) < _COUNTERS.size:
             raise InvalidInput(f"invalid guest state ({len(data)} bytes)")
-        used_mhz_s, ready_s, added_load, hog_bytes_s, last = _COUNTERS.unpack_from(data)
+        used_mhz_s, ready_s, added_load, hog_bytes_s, boot_or_fault = _COUNTERS.unpack_from(data)
         counters = VmCounters(
             used_mhz_s,
             ready_s,
             added_load,
             hog_bytes_s,
-            booting_s=max(last, 0.0),
-            fault=int(max(-last, 0.0)),
+            booting_s=max(boot_or_fault, 0.0),
+            fault=int(max(-boot_or_fault, 0.0)),
         )
         return GuestState(counters, data[_COUNTERS.size :])
 
@@ -68,7 +81,7 @@ def origin_to_message(origin: MemoryOrigin | None) -> migration_pb2.MemoryOrigin
 
 
 def origin_of(final: migration_pb2.Final) -> MemoryOrigin | None:
-    """Return the origin of the memory of a guest that arrives, if it has one."""
+    """Return the origin of an arriving guest's memory, if the source's last message has one."""
     if not final.HasField("memory_origin"):
         return None
     sent = final.memory_origin
@@ -83,13 +96,16 @@ async def request_hand_over(
     time_limit_s: float,
     clock: Clock,
 ) -> tuple[storage_pb2.HandOverReply, float]:
-    """Return the decision of array ``home`` on ``request``, and the time of the answered call.
+    """Return the decision of the array ``home``, and the instant when the answered call was sent.
 
-    A call without an answer may have been granted, and is granted again when repeated. So the
-    caller repeats it until there is an answer, each time for ``time_limit_s``.
+    A granted hand-over comes with a lease: a time for which the new owner may run the VM. Counted
+    from that instant, the lease never ends later on the host than on the array.
+
+    An unanswered call may have been granted, and is granted again when repeated. So this repeats
+    the call until the array answers, and waits up to ``time_limit_s`` each time.
     """
     while True:
-        sent_s = clock.now()
+        sent_at_s = clock.now()
         try:
             reply = await arrays[home].HandOver(request, timeout=time_limit_s)
         except grpc.aio.AioRpcError as failure:
@@ -102,4 +118,4 @@ async def request_hand_over(
             )
             await clock.sleep(RETRY_GAP * time_limit_s)
         else:
-            return reply, sent_s
+            return reply, sent_at_s
