@@ -105,19 +105,19 @@ class Guest:
         """Keep all its processes stopped or gone within the block, whatever its guest does."""
         self._holds.append(cause)
         try:
-            self.follow()
+            self.apply_facts()
             await self.settle()
             yield
         finally:
             self._holds.remove(cause)
-            self.follow()
+            self.apply_facts()
 
     def keep_paused(self, cause: str) -> Callable[[], None]:
         """Let a present pause last until the returned function is called."""
 
         def release() -> None:
             self._holds.remove(cause)
-            self.follow()
+            self.apply_facts()
 
         self._holds.append(cause)
         return release
@@ -128,7 +128,7 @@ class Guest:
 
         def release() -> None:
             self._holds.remove(cause)
-            self.follow()
+            self.apply_facts()
 
         self._holds.append(cause)
         asyncio.get_running_loop().call_later(duration_s, release)
@@ -138,7 +138,7 @@ class Guest:
         self._supervisor.log_event(kind, self.name, text, **details)
         self._note_change()
 
-    def follow(self) -> None:
+    def apply_facts(self) -> None:
         """Bring the processes into the state that the facts demand."""
         before, status = self.status, self.facts.status
         self.status = status
@@ -224,13 +224,13 @@ class Guest:
             supervisor.spawn(self._watch(machine))
         else:
             machine.kill()
-        self.follow()
+        self.apply_facts()
 
     async def _watch(self, machine: Machine) -> None:
         await machine.gone.wait()
         if self.machine is machine:
             self.power_off("its first process was killed")
-            self.follow()
+            self.apply_facts()
 
     async def _change_address(self) -> None:
         async with self._working:

@@ -36,7 +36,7 @@ class InventoryFollower:
                 moved |= supervisor.note_address(vm.number, vm.name, vm.address)
             if guest is not None and vm.is_stopped:
                 guest.facts.abandon(vm.epoch, "its VM has stopped")
-                guest.follow()
+                guest.apply_facts()
         self._delete_guests()
         if moved:
             supervisor.publish_addresses()

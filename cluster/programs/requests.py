@@ -51,7 +51,7 @@ REQUESTS: dict[str, Callable[[Supervisor, Request], Awaitable[object]]] = {
     "data": lambda supervisor, request: supervisor.part(Copies).carry_out(request),
     "has-program": lambda supervisor, request: supervisor.part(Copies).has_program(request),
     "save-data": lambda supervisor, request: supervisor.part(Copies).save(request),
-    "facts": lambda supervisor, request: supervisor.part(Sources).follow(request),
+    "facts": lambda supervisor, request: supervisor.part(Sources).read_feed(request),
     "owner": lambda supervisor, request: supervisor.part(Owner).follow(request),
     "probe-attempts": lambda supervisor, request: supervisor.part(Probes).attempts(request),
     "probes": lambda supervisor, request: supervisor.part(Probes).figures(request),

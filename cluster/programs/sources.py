@@ -1,4 +1,15 @@
-"""Sources of facts: the processes of hosts, as the supervisor follows them."""
+"""Receiver of the VM states by which the supervisor starts, pauses and kills real programs.
+
+The *supervisor* is the process beside the emulator that runs real programs inside emulated VMs. It
+has a ``Guest`` for each VM with a program. A *fact* is the state of one VM on one host, such as
+booting or paused. A *source* is an emulator process with one or more hosts, and its *feed* is the
+connection over which it sends their facts.
+
+A source that is killed or stopped can't report that, so its process is also polled.
+
+``due_wall_s`` is the instant, on the monotonic clock, at which a change happened in the emulator.
+The programs get the change a little later.
+"""
 
 from __future__ import annotations
 
@@ -15,124 +26,163 @@ from cluster.programs.supervisor import Supervisor
 from cluster.runtime.hooks import Event
 from fusion.programs.facts import GuestFact, GuestState
 
-#: Time between two checks of the process of a host. Nothing announces that it was stopped.
+#: Time between two polls of a source's process.
 WATCH_S = 0.005
 
-#: A pause may be too short by this much.
-_EXACT_S = 0.01
+#: A pause of a guest's programs may be too short by this much.
+_PAUSE_TOLERANCE_S = 0.01
+
+#: Process states; see proc(5). A process counts as dead before its socket closes, which happens
+#: only after its memory is freed.
+_DEAD_STATES = ("Z", "X")
+_STOPPED_STATES = ("T", "t")
 
 
 @dataclass(slots=True)
-class _Watched:
-    """Process of hosts of the live world."""
+class _WatchedProcess:
+    """Process of a source in a live datacenter."""
 
     pid: int
     feed: Request
-    is_stopped: bool = False
+    was_stopped: bool = False  # at the last poll
 
 
 class Sources:
-    """Part that passes the facts of each feed to the guests."""
+    """Part of the supervisor that passes facts on to the guests, and messages back to the hosts."""
 
     def __init__(self, supervisor: Supervisor) -> None:
         self._supervisor = supervisor
-        #: Called with each message and its source, before guests follow it.
+        #: Called with the source and each of its messages, before that affects any guest.
         self.received = Event[[str, FromHost]]()
-        self._numbers = count(1)
-        self._feeds: dict[str, Request] = {}  # the last one of each host
-        self._watched: dict[str, _Watched] = {}  # by source
-        self._late_s: dict[Guest, float] = {}  # delays with which present pauses began
-        self._watching: asyncio.Task[None] | None = None
-        supervisor.reported.follow(self._report)
+        self._source_numbers = count(1)
+        self._feed_by_host: dict[str, Request] = {}
+        self._process_by_source: dict[str, _WatchedProcess] = {}
+        #: Delay with which the present pause of each guest's programs began.
+        self._pause_delay_s: dict[Guest, float] = {}
+        self._watch_task: asyncio.Task[None] | None = None
+        supervisor.reported.follow(self._send_event)
 
-    def _report(self, guest: Guest, kind: str, text: str, severe: bool) -> None:
-        """Have the host of ``guest`` send an event to the VRM."""
-        host = guest.status.host
-        event = GuestEvent(host=host, number=guest.number, kind=kind, predicate=text, severe=severe)
-        self.send(guest, {"event": event})
+    # Messages to hosts
 
     def send(self, guest: Guest, message: ToHost) -> None:
         """Send a message to the host of ``guest``, if it has one."""
-        if (feed := self._feeds.get(guest.status.host)) is not None:
+        if (feed := self._feed_by_host.get(guest.status.host)) is not None:
             feed.send(message)
 
-    async def follow(self, feed: Request) -> None:
-        """Take the messages of a ``FactFeed`` until its process ends."""
-        source = f"source-{next(self._numbers)}"
+    def _send_event(self, guest: Guest, kind: str, predicate: str, severe: bool) -> None:
+        """Have the guest's host send the VRM an event. ``predicate`` is its text, less the VM."""
+        host, number = guest.status.host, guest.number
+        event = GuestEvent(host=host, number=number, kind=kind, predicate=predicate, severe=severe)
+        self.send(guest, {"event": event})
+
+    # Messages from hosts
+
+    async def read_feed(self, feed: Request) -> None:
+        """Handle the messages of a new source until its feed closes."""
+        source = f"source-{next(self._source_numbers)}"
         if feed.arguments.get("watch") and not feed.ended.is_set():
-            self._watched[source] = _Watched(feed.pid, feed)
-            self._watching = self._watching or self._supervisor.spawn(self._watch())
+            self._process_by_source[source] = _WatchedProcess(feed.pid, feed)
+            self._watch_task = self._watch_task or self._supervisor.spawn(self._watch_processes())
         try:
             while (message := await feed.receive()) is not None:
-                if "written" in message:  # these are frequent, and change no guest
+                confirms_disk_write = "written" in message
+                if confirms_disk_write:  # these are frequent, and change no guest
                     self.received(source, message)
                 else:
-                    self._take(source, message, feed)
-                    self._follow_facts(message["due_wall_s"])
+                    self._record_message(source, message, feed)
+                    self._update_programs(message["due_wall_s"])
         finally:
-            self._lose(source)
+            self._lose_source(source)
 
-    def _take(self, source: str, message: FromHost, feed: Request) -> None:
-        supervisor = self._supervisor
+    def _record_message(self, source: str, message: FromHost, feed: Request) -> None:
+        """Add the content of a message to the guests' facts, without touching their programs."""
         self.received(source, message)
-        moved = False
+        has_address_changed = False
         for fields in message.get("facts", ()):
             fact = GuestFact(**fields | {"state": GuestState(fields["state"])})
-            self._feeds[fact.host] = feed
-            guest = supervisor.guest_of(fact.number, fact.vm)
-            if guest is not None:
-                guest.facts.add(source, fact)
-            if guest is None or guest.facts.status.epoch == fact.epoch:
-                moved |= supervisor.note_address(fact.number, fact.vm, fact.address)
-        if moved:
-            supervisor.publish_addresses()
-        for guest in supervisor.guests.values():
-            for host, number in message.get("gone", ()):
-                if number == guest.number:
+            self._feed_by_host[fact.host] = feed
+            has_address_changed |= self._record_fact(source, fact)
+        if has_address_changed:
+            self._supervisor.publish_addresses()
+        for guest in self._supervisor.guests.values():
+            for host, vm_number in message.get("gone", ()):
+                if vm_number == guest.number:
                     guest.facts.lose(source, f"host {host} no longer has it", host)
             if message.get("hangs"):
                 guest.facts.hang(source)
 
-    def _lose(self, source: str) -> None:
-        self._watched.pop(source, None)
+    def _record_fact(self, source: str, fact: GuestFact) -> bool:
+        """Record a fact, and return whether it has changed the VM's network address."""
+        guest = self._supervisor.guest_of(fact.number, fact.vm)
+        if guest is not None:
+            guest.facts.add(source, fact)
+            # Two hosts can have a copy of the VM. The one with the highest epoch counts.
+            is_from_stale_copy = fact.epoch != guest.facts.status.epoch
+            if is_from_stale_copy:
+                return False
+        return self._supervisor.note_address(fact.number, fact.vm, fact.address)
+
+    def _lose_source(self, source: str) -> None:
+        self._process_by_source.pop(source, None)
         for guest in self._supervisor.guests.values():
             guest.facts.lose(source, "its host died")
-        self._follow_facts(time.monotonic())
+        self._update_programs(time.monotonic())
 
-    def _follow_facts(self, due_wall_s: float) -> None:
+    # Programs
+
+    def _update_programs(self, due_wall_s: float) -> None:
+        """Start, pause, resume or kill the programs of each guest whose status has changed."""
         for guest in [*self._supervisor.guests.values()]:
             if (status := guest.facts.status) == guest.status:
                 continue
-            delay_s = time.monotonic() - due_wall_s
-            if status.state is not GuestState.PAUSED:
-                # On a busy machine, a pause that began late keeps its length.
-                rest_s = self._late_s.pop(guest, 0.0) - delay_s
-                if rest_s > _EXACT_S and guest.is_paused and status.state.executes:
-                    guest.prolong_pause(rest_s)
-            elif guest.executes:
-                self._late_s[guest] = delay_s
+            self._keep_pause_length(guest, status.state, delay_s=time.monotonic() - due_wall_s)
             before = guest.machine, guest.is_paused
-            guest.follow()
+            guest.apply_facts()
             if (guest.machine, guest.is_paused) != before:
                 self._supervisor.note_delay(guest, due_wall_s)
 
-    async def _watch(self) -> None:
-        """Check the processes that have guests with programs."""
+    def _keep_pause_length(self, guest: Guest, new_state: GuestState, delay_s: float) -> None:
+        """Make programs pause for as long as their VM, although each change reaches them late.
+
+        On a busy machine, a pause may begin with a longer delay than it ends with. It is then
+        prolonged by the difference.
+        """
+        if new_state is GuestState.PAUSED:
+            if guest.executes:
+                self._pause_delay_s[guest] = delay_s
+            return
+        too_short_by_s = self._pause_delay_s.pop(guest, 0.0) - delay_s
+        is_resuming = guest.is_paused and new_state.executes
+        if is_resuming and too_short_by_s > _PAUSE_TOLERANCE_S:
+            guest.prolong_pause(too_short_by_s)
+
+    # Processes of sources
+
+    async def _watch_processes(self) -> None:
+        """Poll the processes that have guests with programs, until cancelled."""
         guests = self._supervisor.guests.values()
         while True:
-            checked_s = time.monotonic()
+            last_poll_wall_s = time.monotonic()
             await asyncio.sleep(WATCH_S)
-            for source in self._watched.keys() & {guest.facts.source for guest in guests}:
-                watched = self._watched[source]
-                state = _state_of(watched.pid)
-                if state in "ZX":  # its socket closes only after its memory is freed
-                    self._lose(source)
-                elif state in "Tt":  # at each poll: a fact may have been under way
-                    self._take(source, {"hangs": True}, watched.feed)
-                    self._follow_facts(checked_s)
-                elif watched.is_stopped:  # its leases may have ended, so its last facts are void
-                    watched.feed.send(ToHost(repeat=True))
-                watched.is_stopped = state in "Tt"
+            for source in self._process_by_source.keys() & {guest.facts.source for guest in guests}:
+                self._poll_process(source, last_poll_wall_s)
+
+    def _poll_process(self, source: str, last_poll_wall_s: float) -> None:
+        process = self._process_by_source[source]
+        state = _state_of(process.pid)
+        is_stopped = state in _STOPPED_STATES
+        if state in _DEAD_STATES:
+            self._lose_source(source)
+        elif is_stopped:
+            # Any fact ends a hang, even one that was sent before the stop and arrives after it.
+            # So the hang is recorded again at each poll.
+            self._record_message(source, {"hangs": True}, process.feed)
+            self._update_programs(last_poll_wall_s)
+        elif process.was_stopped:
+            # Its hosts may have lost the right to run their VMs meanwhile (their storage leases).
+            # So the programs stay paused until it has sent all its facts again.
+            process.feed.send(ToHost(repeat=True))
+        process.was_stopped = is_stopped
 
 
 def _state_of(pid: int) -> str:

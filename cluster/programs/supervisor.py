@@ -150,7 +150,7 @@ class Supervisor:
         self.addresses_changed()
         for guest in self.guests.values():
             if guest.machine is not None and guest.address != guest.link.address:
-                guest.follow()
+                guest.apply_facts()
 
     def _follow_clock(self) -> None:
         if self.clock.paused:
@@ -158,7 +158,7 @@ class Supervisor:
         else:
             self.log_event("time-resumed", "", "the datacenter resumed")
         for guest in self.guests.values():
-            guest.follow()
+            guest.apply_facts()
 
     # Events
 
