@@ -65,6 +65,16 @@ class HostBoots:
         due_s = from_s + host.spec.boot_s
         return None if self._is_overdue(due_s) else (from_s, due_s)
 
+    def local_leases_end_s(self, host: Host) -> float:
+        """Return when the leases on the local disks of a booting host end. No reading has them."""
+        inventory = self._core.inventory
+        worked_s = inventory.last_report_s(host)
+        incarnation, counted_s = host.last_armed_count
+        if incarnation == host.incarnation:  # without the quorum, it renewed them until its reset
+            worked_s = max(worked_s, counted_s)
+        # After a power cut, the storage knows no leases, and waits for a whole one.
+        return max(worked_s, self._site_power.cut_ended_s) + inventory.datacenter.lease_s
+
     def _is_overdue(self, booted_s: float) -> bool:
         """Return whether the hosts that wait for a boot should have registered by now."""
         # A host that is up before the others finds its quorum only at its next renewal.

@@ -130,12 +130,21 @@ class RestartEstimator:
             steps: list[Step] = []
             if wait.cause is WaitCause.ARRAY_BOOT and _needs_fencing(vm, plan):
                 steps += plan.preparation  # an array that has booted knows no leases
+            if wait.cause is WaitCause.HOST_BOOT and _needs_fencing(vm, plan):
+                steps += self._fencing_after_boot(vm, wait, waits)
             if wait in before_delays:
                 steps += plan.delays
             steps += (step for step in plan.start if step.cause is not wait.cause)
             is_complete = wait.cause in _WITHOUT_FURTHER_STEPS
             completed.append(wait if is_complete else wait.followed_by(*steps))
         return completed
+
+    def _fencing_after_boot(self, vm: Vm, boot: Wait, waits: list[Wait]) -> list[Step]:
+        """Return the rest of the lease of a VM with local disks that HA has not taken yet."""
+        if vm.host is None or not vm.spec.local_host or _has_any(waits, _UNTIL_FENCED):
+            return []
+        left_s = self.boots.local_leases_end_s(vm.host) - boot.returns_s
+        return [Step(WaitCause.FENCING, vm.host.name, left_s)] if left_s > 0 else []
 
     def _before_delays(self, vm: Vm, plan: RestartPlan, waits: list[Wait]) -> list[Wait]:
         """Return those of ``waits`` that have to end before the delays of ``plan`` begin."""
