@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence, Set
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from fusion.chaos.faults.kinds import FailureMode, FaultMechanism, FaultSpec, PartyRole, spec_of
 from fusion.chaos.faults.parameters import LinkFault
@@ -30,6 +30,8 @@ class InjectedFault:
     to_s: float = math.inf
     #: Planes of a fault of links; empty for other faults.
     planes: tuple[str, ...] = ()
+    #: Other end of these links; empty if it is unknown, as in records.
+    peers: tuple[str, ...] = field(default=(), compare=False)
 
     @staticmethod
     def of(span: FaultSpan) -> InjectedFault:
@@ -38,7 +40,8 @@ class InjectedFault:
         if span.ended_s is not None and fault.has_duration and fault.lasts_s:
             to_s = min(to_s, span.dated.ends_s)  # a span ends only once the healing is complete
         planes = planes_of(fault.parameters)
-        return InjectedFault(fault.kind.value, fault.targets, span.began_s, to_s, planes)
+        peers = tuple(fault.parameters.peers) if isinstance(fault.parameters, LinkFault) else ()
+        return InjectedFault(fault.kind.value, fault.targets, span.began_s, to_s, planes, peers)
 
     @property
     def disturbs_requests(self) -> bool:

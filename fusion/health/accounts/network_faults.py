@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -9,10 +10,11 @@ from fusion.availability.guest_record.places import with_ends
 from fusion.base.names import some_of
 from fusion.chaos.faults.kinds import FaultKind, spec_of
 from fusion.chaos.faults.shared_planes import hosts_cut_off
-from fusion.chaos.splits.ends import VRM
+from fusion.chaos.splits.ends import VRM, pairs_of
 from fusion.chaos.splits.lanes import MANAGEMENT, STORAGE
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
 from fusion.hosts.chassis import sharing_of
@@ -70,6 +72,33 @@ class NetworkFaults:
             return replace(wait, cause=WaitCause.NO_NETWORK, subject=wait.vm, detail=_format(cuts))
         return wait
 
+    def with_cut_after_boot(self, wait: Wait) -> Wait:
+        """Return an open ``wait`` with a step without a timer after the boot of a cut-off host.
+
+        The VRM sees that a host has power, but not that it will be unable to register.
+        """
+        for row, step in enumerate((wait.as_step(), *wait.then)):
+            if step.cause is WaitCause.HOST_BOOT and (cuts := self._cuts_from_vrm(step.subject)):
+                cut = Step(WaitCause.NO_NETWORK, step.subject, math.inf, detail=_format(cuts))
+                return wait.with_steps((*wait.then[:row], cut, *wait.then[row:]))
+        return wait
+
+    def _cuts_from_vrm(self, host: str) -> list[InjectedFault]:
+        """Return the faults in force that are certain to keep ``host`` from the VRM."""
+        now = Wait("", WaitCause.NO_NETWORK, host, self._facts.now_s)
+        nodes = pairs_of(self._facts.datacenter).get(VRM, (VRM,))
+
+        def separates(end: Sequence[str], other_end: Sequence[str]) -> bool:
+            return host in end and (VRM in other_end or set(nodes).issubset(other_end))
+
+        partitions = [
+            fault
+            for fault in self._during(now)
+            if _is_management_partition(fault)
+            and (separates(fault.targets, fault.peers) or separates(fault.peers, fault.targets))
+        ]
+        return partitions or self._of_wiring(now, host, MANAGEMENT)
+
     def _during(self, wait: Wait) -> list[InjectedFault]:
         return [it for it in self._facts.faults if it.from_s < wait.to_s and wait.from_s < it.to_s]
 
@@ -114,8 +143,11 @@ class NetworkFaults:
 
 def _parts_from_vrm(fault: InjectedFault, host: str) -> bool:
     """Return whether ``fault`` is a partition that can keep the VRM from hearing ``host``."""
-    is_of_management = fault.kind == FaultKind.PARTITION and MANAGEMENT in fault.planes
-    return is_of_management and (host in fault.targets or VRM in fault.targets)
+    return _is_management_partition(fault) and (host in fault.targets or VRM in fault.targets)
+
+
+def _is_management_partition(fault: InjectedFault) -> bool:
+    return fault.kind == FaultKind.PARTITION and MANAGEMENT in fault.planes
 
 
 def _format(faults: Sequence[InjectedFault]) -> str:

@@ -126,6 +126,8 @@ class VmWaits:
         stretches = timeline(sources, silence.from_s, min(silence.to_s, facts.now_s), facts.slack_s)
         awaited = self._awaited(stretches[-1].wait, decided, of_guest) if silence.is_open else ()
         awaited = _with_coming_needs(awaited, recorded)
+        if facts.faults:
+            awaited = tuple(map(self._network_faults.with_cut_after_boot, awaited))
         smooth = without_slivers(stretches, facts.slack_s, facts.datacenter.renewal_s)
         return Explanation(smooth, awaited)
 

@@ -156,11 +156,14 @@ def recovery_estimate(account: OutageAccount, now_s: float) -> RecoveryEstimate:
         if all(wait.cause is WaitCause.GUEST_BOOT for wait in endless):
             end = _AFTER_BOOT
         return RecoveryEstimate(tuple(map(format_wait, endless)), end, has_timer=False)
-    wait = awaited[0]
+    wait = next((it for it in awaited if it.returns_s == math.inf), awaited[0])
     end = f"about {format_span(max(wait.due_s - now_s, 1.0))} left"
     then = "; ".join(_format_steps(wait))
     if wait.returns_s == math.inf:
-        return RecoveryEstimate((format_wait(wait),), NO_TIMER, has_timer=False, then=then)
+        # If a host is cut off after its boot, HA may find another one.
+        has_other_way = wait.leads_to(WaitCause.NO_NETWORK) and wait.leads_to(WaitCause.QUEUE)
+        end = NO_KNOWN_END if has_other_way else NO_TIMER
+        return RecoveryEstimate((format_wait(wait),), end, has_timer=False, then=then)
     return RecoveryEstimate((format_wait(wait),), end, has_timer=True, then=then)
 
 

@@ -130,6 +130,26 @@ def test_a_need_waits_for_the_vm_whose_return_meets_it():
     assert len(shop.outages()) == 2
 
 
+@pytest.mark.parametrize(
+    ("targets", "peers", "to_s", "returns_s"),
+    [
+        (("h1",), ("h2", "vrm"), math.inf, math.inf),
+        (("vrm",), ("h1",), math.inf, math.inf),
+        (("h1",), ("vrm",), 190.0, 215.0),
+        (("h1",), ("h2",), math.inf, 215.0),
+        (("h2",), ("h1", "vrm"), math.inf, 215.0),
+    ],
+)
+def test_no_return_is_promised_on_a_host_that_is_cut_off_from_the_vrm(
+    targets, peers, to_s, returns_s
+):
+    then = (Step(WaitCause.GUEST_BOOT, "db", 5),)
+    boot = Wait("db", WaitCause.HOST_BOOT, "h1", 150, due_s=210, then=then)
+    fault = InjectedFault("partition", targets, 160, to_s, ("management",), peers)
+    facts = facts_of({"db": [(150, math.inf)]}, boot, faults=[fault])
+    assert all_accounts(facts)[0].returns_s == returns_s
+
+
 def test_an_open_outage_has_an_end_unless_any_wait_lacks_a_timer():
     fencing = wait(
         "fencing",
