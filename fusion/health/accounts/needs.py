@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -74,12 +74,16 @@ class Needs:
             split = Wait("", WaitCause.NO_MAJORITY, need.text, state.at_s)
             return self._of_wait(via, state, split, at_s)
         absent_s = {each.vm: each.from_s for each in silent}
-        absent_s |= {vm: self._cut_off_s(name, vm, at_s) for vm in state.cut_off}
+        for vm in state.cut_off:
+            absent_s[vm] = self._named_since_s(name, vm, at_s, lambda it: it.cut_off)
         leader = state.leaders[row] if need.led and state.leaders else ""
         vm = leader if leader in absent_s else max(absent_s, key=absent_s.__getitem__, default="")
-        return self._of_takeover(
-            via, need, state, vm, absent_s=absent_s.get(vm, state.at_s), at_s=at_s
-        )
+        # The record of guests dates a wait for storage earlier than clients notice it.
+        from_s = max(absent_s.get(vm, state.at_s), state.since_s)
+        if vm in state.silent and from_s + need.takeover_s + self._facts.slack_s < at_s:
+            # Users still ask it, so it has responded since, as it does from the other site.
+            from_s = max(from_s, self._named_since_s(name, vm, at_s, lambda it: it.silent))
+        return self._of_takeover(via, need, state, vm, from_s=from_s, at_s=at_s)
 
     def _of_takeover(
         self,
@@ -88,12 +92,10 @@ class Needs:
         state: ServiceState,
         vm: str,
         *,
-        absent_s: float,
+        from_s: float,
         at_s: float,
     ) -> MissedNeed:
         """Return a need with enough VMs, whose users still ask the absent ``vm``."""
-        # The record of guests dates a wait for storage earlier than clients notice it.
-        from_s = max(absent_s, state.since_s)
         due_s = from_s + need.takeover_s
         if silence := self._silences.at(vm, at_s):
             why = self._silences.explain(silence, need.over)
@@ -107,11 +109,13 @@ class Needs:
                 wait = replace(wait, cause=WaitCause.MEMBER_TAKEOVER, subject=cluster.name)
         return self._of_wait(via, state, wait, at_s)
 
-    def _cut_off_s(self, name: str, vm: str, at_s: float) -> float:
-        """Return the instant since which a member of a majority has been cut off."""
+    def _named_since_s(
+        self, name: str, vm: str, at_s: float, vms_of: Callable[[ServiceState], tuple[str, ...]]
+    ) -> float:
+        """Return the instant since which ``vm`` has been among the ``vms_of`` each state."""
         since_s = at_s
         for state in self._states_before(name, at_s):
-            if vm not in state.cut_off:
+            if vm not in vms_of(state):
                 break
             since_s = state.at_s
         return since_s
