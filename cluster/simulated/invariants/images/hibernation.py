@@ -23,8 +23,10 @@ from fusion.vms.guest.client_log import RequestOutcome
 from fusion.vms.guest.ledger import EntrySet, Ledger, unpack
 from fusion.vms.states import VmState, vm_id
 
+_RESTORE = "vm.snapshot-restore"
+
 #: Kinds of tasks that take a VM from its image.
-_LEAVING = (WAKE, "vm.snapshot-restore")
+_LEAVING = (WAKE, _RESTORE)
 
 _HIBERNATED = VM_STATES[VmState.HIBERNATED]
 
@@ -33,12 +35,13 @@ class HibernatedMemory(Invariant):
     """While a VM is hibernated, its home array has its whole image, and the ledger in that has all
     entries that the guest acknowledged last.
 
-    Only a boot may have cost it earlier ones. During a boot a guest acknowledges nothing, so an
-    interval without entries that is as long as a boot ends the comparison. A VM leaves its image by
-    a wake, or by its return to a snapshot: a start that boots it would lose its memory. An
-    operator may also discard it for the VM of another site. If it has the memory of a snapshot,
-    later entries are rolled back (see ``SnapshotMemory``). No array has a later epoch of it: hosts
-    open volumes after the grant of the home array.
+    Only a boot or a return to a snapshot may have cost it earlier ones. During a boot a guest
+    acknowledges nothing, so an interval without entries that is as long as a boot ends the
+    comparison, as does such a return. A VM leaves its image by a wake, or by its return to a
+    snapshot: a start that boots it would lose its memory. An operator may also discard it for the
+    VM of another site. If it has the memory of a snapshot, later entries are rolled back (see
+    ``SnapshotMemory``). No array has a later epoch of it: hosts open volumes after the grant of the
+    home array.
     """
 
     name = "hibernated VMs keep their memory"
@@ -76,7 +79,9 @@ class HibernatedMemory(Invariant):
             elif ledger is not None and facts.snapshots.image_epoch(number) != epoch:
                 ordered_s = _ordered_s(facts, number)
                 written = array.ledgers(spec.volumes[0].index).get(number, EntrySet())
-                for client, entry in last_entries(scene, number, ordered_s, spec.boot_s):
+                from_s = _restored_s(facts, number)
+                entries = last_entries(scene, number, ordered_s, spec.boot_s, from_s=from_s)
+                for client, entry in entries:
                     on_disk = written.has(client, entry)
                     if not on_disk and (client, entry) not in ledger.pending:
                         text = f"entry {entry} of client {client} is neither on disk nor in the"
@@ -135,21 +140,28 @@ def _ordered_s(facts: VrmInspection, number: int) -> float:
     return orders[-1].started_s if orders else 0.0
 
 
+def _restored_s(facts: VrmInspection, number: int) -> float:
+    """Return the instant at which the VM last returned to a snapshot; 0 if it never has."""
+    own = (task for task in facts.tasks() if task.entity == vm_id(number))
+    return max((task.ended_s for task in own if task.kind == _RESTORE), default=0.0)
+
+
 def last_entries(
-    scene: Scene, number: int, until_s: float, boot_s: float, *, epoch: int = 0
+    scene: Scene, number: int, until_s: float, boot_s: float, *, epoch: int = 0, from_s: float = 0.0
 ) -> list[tuple[str, int]]:
     """Return the entries that the guest acknowledged without a boot before ``until_s``.
 
     Those on other volumes than the first are left out, and those that overwrite each other.
     So are those that the gateway has summed: they were written long ago.
 
-    With ``epoch``, only those of that epoch up to ``until_s``.
+    With ``epoch``, only those of that epoch up to ``until_s``. None are from before ``from_s``.
     """
     gateway = scene.world.gateway.facts if scene.world.gateway is not None else None
     if gateway is None:
         return []
     attempts = gateway.attempts_since(0)
     ours = (attempts["vm_number"] == number) & (attempts["outcome"] == RequestOutcome.ANSWERED)
+    ours &= attempts["ended_s"] >= from_s
     if epoch:
         ours &= (attempts["epoch"] == epoch) & (attempts["ended_s"] <= until_s)
     found = attempts[ours]
