@@ -228,7 +228,7 @@ def needs(**group):
         (with_vms(load="90%"), "such as {kind: constant, percent: 40})"),
         ({"storage": [{"type": "vSAN"}]}, "like: vsan"),
         ({"rules": []}, "clusters: [{name: production, rules: [{name: spread"),
-        ({"failures_to_tolerate": 1}, "set a cluster's admission"),
+        ({"failures_to_tolerate": 1}, "set the cluster's admission"),
         ({"failures_rates": {}}, "did you mean failure_rates?"),
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none of these fits, remove it"),
