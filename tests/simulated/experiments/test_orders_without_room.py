@@ -234,7 +234,9 @@ def test_the_summary_has_the_reason_once(tmp_path, command, words, that):
 
 
 def test_a_real_program_is_an_obstacle():
-    core = SimpleNamespace(hooks=SimpleNamespace(has_program=lambda _: True))
+    core = SimpleNamespace(program_data=SimpleNamespace(has_program=lambda *_: True))
     with pytest.raises(Refused) as refusal:
-        check_no_program(core, SimpleNamespace(title="db"), NotWithProgram.EXPORT)
+        check_no_program(
+            core, SimpleNamespace(number=1, name="db", title="db"), NotWithProgram.EXPORT
+        )
     assert obstacle_of(refusal.value) == "setting"
