@@ -52,9 +52,8 @@ class VmShutdown:
             stopped = [vm.name for vm in running if vm.desired is Desired.STOPPED]
             if not stopped:
                 raise
-            stay = (
-                "stay off" if host.reachable else "are off"
-            )  # HA may restart those of a lost host
+            # HA may restart the VMs of a lost host.
+            stay = "stay off" if host.reachable else "are off"
             text = f"{error}; VMs that were already shut down {stay}: {format_names(stopped, 5)}"
             raise FusionError(caused_by(text, error)) from None
 
