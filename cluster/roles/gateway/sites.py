@@ -123,7 +123,7 @@ class FollowedSites:
         await asyncio.gather(*map(self._keep_asking, self._sites))
 
     def _site_of(self, vm: str) -> SiteClients:
-        return self._sites[vm in self._elsewhere]
+        return self._sites[self.is_elsewhere(vm)]
 
     async def _keep_asking(self, site: SiteClients) -> None:
         while True:
