@@ -163,7 +163,7 @@ class Probe(Entry):
     every: Duration = 1.0
     """Time between attempts, at least 10ms."""
     timeout: Duration = 1.0
-    """How long to wait before an attempt counts as failed."""
+    """Timeout for one attempt, which then counts as failed."""
 
     def check(self) -> None:
         _check_one_way(self, "tcp: db-1:5432")
