@@ -9,10 +9,10 @@ from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation, name_of
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
-from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter
+from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter, describe_started
 from fusion.base.reasons import caused_by
 from fusion.policy.availability.restarts import back_off_s
 from fusion.vms.states import VmAction, VmState
@@ -99,8 +99,9 @@ class GroupStart:
         """Emit an event for each VM that is running, which ends the alarms of its failed start."""
         for vm in vms:
             if vm.state is VmState.RUNNING:
-                text = f"VM {vm.title} is running on {name_of(vm.host)}"
-                self.core.events.emit_about(vm, Severity.INFO, START, text, task=task)
+                self.core.events.emit_about(
+                    vm, Severity.INFO, START, describe_started(vm), task=task
+                )
 
     async def _resolve_state(self, vm: Vm) -> None:
         await self.resolver.state(vm)

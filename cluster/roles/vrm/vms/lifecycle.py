@@ -25,7 +25,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.migration_check import check_not_migrating
 from cluster.roles.vrm.vms.needs_check import check_needs
-from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter
+from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter, describe_started
 from cluster.roles.vrm.vms.volumes import VmVolumes
 from cluster.rpc.v1 import common_pb2
 from fusion.base.reasons import caused_by
@@ -229,7 +229,7 @@ class VmLifecycle:
         if vm.abandoned and not vm.deleted:
             self.repeat(vm, VmAction.START, task)
         elif vm.works:  # HA has started it
-            self.core.outcomes.succeed(task, f"VM {vm.title} is running on {name_of(vm.host)}", vm)
+            self.core.outcomes.succeed(task, describe_started(vm), vm)
         else:
             self.core.tasks.fail(task, f"VM {vm.title} is {vm.state} because of a later request")
 
@@ -246,8 +246,7 @@ class VmLifecycle:
             # The event is about the start, also where the task is about the creation.
             self.core.outcomes.fail(operation.task, reason, vm, START)
         else:
-            text = f"VM {vm.title} is running on {name_of(vm.host) or 'no host'}"
-            self.core.outcomes.succeed(operation.task, text, vm)
+            self.core.outcomes.succeed(operation.task, describe_started(vm), vm)
 
     def stop(self, vm: Vm, mode: Mode, request_id: str) -> Task:
         """Stop a VM; if it waits for a restart after the loss of its host, cancel that."""

@@ -13,7 +13,7 @@ from cluster.roles.vrm.availability.admission_control import AdmissionControl
 from cluster.roles.vrm.availability.pending_losses import awaits_volume
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation, name_of
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.joint_calls import JointCalls
@@ -25,6 +25,11 @@ from fusion.vms.states import VmState
 
 #: Kind of the events about VMs that did not start, whatever order was to start them.
 START = "vm.start"
+
+
+def describe_started(vm: Vm) -> str:
+    """Return the text of the event about a VM that has started."""
+    return f"VM {vm.title} is running on {name_of(vm.host) or 'no host'}"
 
 
 class StartFailure(NamedTuple):
