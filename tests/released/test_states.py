@@ -23,6 +23,8 @@ from tests.released.states import STATES, STORES, stored_messages, stores
 from tests.support.storage.pools import losses
 from tests.support.worlds.resume_trial import complaints, resumed, verified_clients
 
+DESIGN = DATA / "state-of-a-design"
+
 
 def test_released_steps_and_stored_fields_are_unchanged() -> None:
     released, present = STORES.read_text(encoding="utf-8").splitlines(), set(stores())
@@ -138,3 +140,31 @@ def test_a_state_after_a_power_cut_keeps_its_keys_its_copies_and_a_given_up_star
         assert (dc.vms["erp"].state, dc.vms["erp"].host) == ("running", "h2")
         assert (dc.vms["app"].state, dc.vms["app"].host) == ("running", "h2")
         dc.check()
+
+
+def test_a_state_of_a_design_keeps_its_keys() -> None:
+    """Version 0.6.0 saved ``datacenters/design.yaml`` after the hosts of db and erp had crashed."""
+    saved = WorldState.read(DESIGN).datacenter
+    (cluster,) = saved.clusters
+    assert cluster.admission.counts_reservations
+    assert saved.move_bytes_s == 100 << 20
+    assumed = {(each.kind, each.name) for each in saved.unknowns}
+    assert {("capacity", "shared"), ("containers", "build"), ("measured_dom0", "h1")} <= assumed
+
+    with Datacenter.simulate(DESIGN) as dc:
+        dc.run(30)
+        dc.hosts["h3"].reboot(shut_down=True)  # the shutdown policy brings its VM back
+        dc.run("2m")
+        assert (dc.vms["build"].state, dc.vms["build"].host) == ("running", "h3")
+        dc.check()
+
+
+def test_a_state_of_a_design_keeps_a_takeover_and_a_restart_from_a_copy() -> None:
+    with resumed(WorldState.read(DESIGN)) as there:
+
+        async def list_failovers() -> vrm_pb2.ListFailoversAnswer:
+            return await there.vrm.ListFailovers(vrm_pb2.ListFailoversQuery(takeovers_after=0))
+
+        listed = there.world.run(list_failovers())
+    assert [(each.vm_name, each.to_host) for each in listed.takeovers] == [("db", "h4")]
+    assert [(each.vm_name, each.copy_every_s) for each in listed.failovers] == [("erp", 60)]
