@@ -20,17 +20,15 @@ from cluster.runtime.parties import VRM
 from cluster.simulated.network.direct import DirectChannel, at_once, failure
 from cluster.simulated.network.serving import ServedMethods
 from cluster.simulated.runs.changes import CallHead
-from cluster.simulated.runs.outside_calls import Answer
+from cluster.simulated.runs.outside_calls import ANSWER_S, Answer
 from cluster.simulated.world.world import SimulatedWorld
 
 Listener = Callable[[Answer], None]
 
-#: Emulated time that passes at once, also in a pause, while a party waits for others to answer.
-_ANSWER_S = 0.1
-
-#: A fault that has begun isn't taken back if its caller gives up. So in a pause this call gets the
-#: time that the fault needs to take effect, such as a heartbeat interval for a port change.
-_START_FAULT, _FAULT_S = "/fusion.v1.Faults/StartFault", 600.0
+#: A change of faults isn't taken back if its caller gives up. So in a pause these calls get the
+#: time that the change needs to take effect, such as a heartbeat interval for a port.
+_FAULT_CHANGES = frozenset({"/fusion.v1.Faults/StartFault", "/fusion.v1.Faults/EndFault"})
+_FAULT_S = 600.0
 
 
 class _Question(NamedTuple):
@@ -78,8 +76,8 @@ class SiteEntrance:
                     listener,
                 )
                 waits = method.server_streaming or method.name.startswith("Wait")
-                granted_s = 0.0 if waits or self.hangs(head.party) else _ANSWER_S
-                if self.pacer.paused and head.method == _START_FAULT:
+                granted_s = 0.0 if waits or self.hangs(head.party) else ANSWER_S
+                if self.pacer.paused and head.method in _FAULT_CHANGES:
                     granted_s = _FAULT_S
                 if first is None:
                     self._granted_s[number] = granted_s
@@ -106,7 +104,7 @@ class SiteEntrance:
         until_s = simulation.now() + granted_s
         simulation.pace(simulation.now())
         while simulation.is_open(call) and simulation.now() < until_s:
-            simulation.pace(min(simulation.now() + _ANSWER_S, until_s))
+            simulation.pace(min(simulation.now() + ANSWER_S, until_s))
 
     def _ask_again(self) -> None:
         for number, question in list(self._waiting.items()):

@@ -331,6 +331,8 @@ class SimulatedChannel(grpc.aio.Channel):
         pairs: Metadata = self._identity
         if metadata is not None:
             pairs = (*pairs, *as_metadata(metadata))
+        if fabric.longest_wait_s is not None and timeout_s is not None and self._identity:
+            timeout_s = min(timeout_s, fabric.longest_wait_s)
         exchange = Exchange(fabric, route, method.name, pairs, timeout_s)
         exchange.unary = method.unary
         if wait_for_ready:

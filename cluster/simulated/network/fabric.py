@@ -55,6 +55,8 @@ class Fabric:
         #: Rises whenever a name moves to another node.
         self.map = 0
         self.deadlines = Deadlines(loop)
+        #: While this is set, it shortens the time limits of the calls that parties begin.
+        self.longest_wait_s: float | None = None
         self._names: Collection[str] | None = None
         self._node_of: dict[str, str] = {}
         self._routes: dict[LinkKey, Route] = {}

@@ -8,6 +8,7 @@ from typing import Any, TypeAlias
 
 import grpc
 
+from cluster.roles.vrm.request_log.methods import QUESTIONS
 from cluster.simulated.network.channel import SimulatedChannel
 from cluster.simulated.network.direct import failure
 from cluster.simulated.network.fabric import PORT
@@ -19,6 +20,12 @@ from fusion.errors import NotFound
 
 #: Sender on the network. Its links are its own, so that its messages delay no others.
 SENDER = "outside"
+
+#: Emulated time that passes at once, also in a pause, while a party waits for others to answer.
+ANSWER_S = 0.1
+
+#: Time limit of the calls that the VRM makes for a question in a pause. It ends within that time.
+_PAUSED_WAIT_S = 0.9 * ANSWER_S
 
 #: A message, the failure of a call, or None for its regular end.
 Answer: TypeAlias = "bytes | grpc.aio.AioRpcError | None"
@@ -54,16 +61,23 @@ class OutsideCalls:
                 inbox.put_nowait(message)
             if step.cancels:
                 task.cancel()
-        wires = (
-            [site.wires for site in self._world.sites] if step.head and step.head.in_pause else []
-        )
-        try:
-            for each in wires:
-                each.are_instant = True
+        if step.head is not None and step.head.in_pause:
+            self._finish_paused_instant(step.head)
+        else:
             loop.finish_instant()
+
+    def _finish_paused_instant(self, head: CallHead) -> None:
+        """Deliver messages at once. Keep a party that hangs from holding up a question."""
+        sites = self._world.sites
+        try:
+            for site in sites:
+                site.wires.are_instant = True
+                site.fabric.longest_wait_s = _PAUSED_WAIT_S if head.method in QUESTIONS else None
+            self._world.loop.finish_instant()
         finally:
-            for each in wires:
-                each.are_instant = False
+            for site in sites:
+                site.wires.are_instant = False
+                site.fabric.longest_wait_s = None
 
     def _channel(self, head: CallHead) -> SimulatedChannel:
         """Return the channel to a party. Operators reach the second site past the line to it."""

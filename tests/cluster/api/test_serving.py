@@ -308,6 +308,24 @@ def test_a_port_fault_takes_effect_in_a_pause(told):
         assert dc.now - before_s < 1.2  # a heartbeat interval
 
 
+def test_a_crashed_host_is_healed_in_a_pause(paused, told):
+    paused.serve_commands()
+    told(f"chaos inject host_crash {paused.vms['web-1'].host}")
+    told("chaos heal")
+    assert paused.time.paused
+    assert not list(paused.faults)
+
+
+def test_a_host_that_has_just_hung_and_its_vms_are_shown_in_a_pause(paused, told):
+    paused.serve_commands()
+    host, before_s = paused.vms["web-1"].host, paused.now
+    told(f"chaos inject host_hang {host}")
+    assert told(f"host show {host}")["state"] == "normal"
+    assert told("vm show web-1")["memory_shared_bytes"] is None
+    assert "is not responding" in told(f"host memory {host}", 2)
+    assert paused.now - before_s < 0.3
+
+
 def test_an_isolated_host_and_its_vms_are_shown_in_a_pause(told):
     storage = {"arrays": [{"name": "san", "datastores": [{"name": "one", "capacity": "1TiB"}]}]}
     with Datacenter.simulate(FILE | {"storage": storage}) as dc:

@@ -49,8 +49,6 @@ class HostMemoryClient:
 def _check_on(host: Host) -> None:
     if not host.incarnation or host.state is HostState.POWERED_OFF:
         raise Refused(f"host {host.name} is {host.state} and has no VMs; power it on first")
-    if not host.reachable:  # while time is paused, no call times out
-        raise _silent(host)
 
 
 def _silent(host: Host) -> Refused:

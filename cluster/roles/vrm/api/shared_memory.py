@@ -7,7 +7,6 @@ from collections.abc import Iterable, Mapping
 
 import grpc
 
-from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, vrm_pb2
 from cluster.runtime.network import Network, Stubs
 from fusion.vms.states import vm_id
@@ -16,8 +15,7 @@ from fusion.vms.states import vm_id
 class SharedMemoryClient:
     """Adds shared memory to answers; hosts compute it only when they are asked."""
 
-    def __init__(self, inventory: Inventory, network: Network, *, limit_s: float) -> None:
-        self._inventory = inventory
+    def __init__(self, network: Network, *, limit_s: float) -> None:
         self._stubs = Stubs(network, agent_pb2_grpc.AgentStub)
         self._limit_s = limit_s
 
@@ -54,9 +52,6 @@ class SharedMemoryClient:
         return {host: reply for host, reply in replies.items() if reply is not None}
 
     async def _ask_one(self, host: str) -> agent_pb2.GetSharedMemoryReply | None:
-        known = self._inventory.known_host(host)
-        if known is None or not known.reachable:  # while time is paused, no call times out
-            return None
         request = agent_pb2.GetSharedMemoryRequest(host=host)
         try:
             return await self._stubs[host].GetSharedMemory(request, timeout=self._limit_s)

@@ -93,7 +93,7 @@ def build_service(
         vrm_generation=core.generation,
         platform="" if datacenter.platform == NO_PLATFORM else datacenter.platform,
     )
-    shared_memory = SharedMemoryClient(core.inventory, network, limit_s=core.interval_s)
+    shared_memory = SharedMemoryClient(network, limit_s=core.interval_s)
     return VrmService(
         core,
         about=about,
