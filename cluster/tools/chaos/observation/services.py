@@ -140,6 +140,7 @@ class ObservedServices:
             meter.begin(meter.checkpoint(), now_s)
             return
         await senders.read(lambda vm: host_of.get(vm, ""), time_limit_s)
+        meter.note_sites(lambda vm: vm in elsewhere, now_s)
         meter.note_clients(_rows_of(requests))
         meter.advance(now_s)
 
