@@ -138,8 +138,8 @@ class Basis:
             )
         if self.has_energy and self.voters:
             yield (
-                f"at least {self.voters:,} of {format_count(self.hosts, 'host')} stay on, so that "
-                "quorum survives a host failure"
+                f"at least {self.voters:,} of {format_count(self.hosts, 'host')} stay on, because "
+                "quorum needs their votes"
             )
 
 

@@ -13,4 +13,4 @@ def test_a_study_names_the_hosts_that_quorum_keeps_on(tmp_path, fusion, platform
     file.write_text(json.dumps(LAB | {"platform": platform, "hosts": [HOSTS | {"count": 5}]}))
     said = " ".join(fusion("study", str(file), "--policy", "thr-mmt", "--for", "1h").out.split())
     assert f"Hosts on {hosts_on}." in said
-    assert ("at least 4 of 5 hosts stay on, so that quorum" in said) == (platform == "proxmox")
+    assert ("at least 4 of 5 hosts stay on, because quorum" in said) == (platform == "proxmox")
