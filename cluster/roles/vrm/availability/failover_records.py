@@ -17,9 +17,10 @@ class FailoverRecords:
         #: Called with each new failover, within its transaction.
         self.on_start = Event[[Failover]]()
 
-    def open(self, vm: Vm, host: Host, cause: FailoverCause, last_seen_s: float) -> Failover:
-        """Open a failover of ``vm``, which was last known to run on ``host`` at ``last_seen_s``."""
-        incarnation = lost_incarnation(host, cause)
+    def open(
+        self, vm: Vm, host: Host, incarnation: int, cause: FailoverCause, last_seen_s: float
+    ) -> Failover:
+        """Open a failover of ``vm``, which was last seen in that ``incarnation`` of ``host``."""
         failover = self._core.failovers.start(vm, host, cause, last_seen_s, incarnation)
         self.on_start(failover)
         return failover
@@ -65,11 +66,3 @@ class FailoverRecords:
         self._core.events.emit_about(
             failover.vm, severity, kind, text, host=host, task=failover.task
         )
-
-
-def lost_incarnation(host: Host, cause: FailoverCause) -> int:
-    """Return the incarnation (boot) of ``host`` that had a VM which was lost just now.
-
-    A halted VM is only noticed when its host registers again, in a new incarnation.
-    """
-    return host.previous if cause is FailoverCause.HALTED else host.incarnation
