@@ -107,12 +107,11 @@ class VrmInspection:
         self._pairs = core.pairs
         self._events = core.events
         self._store = core.store
+        self._core = core
         #: Returns the part of a class that a capability shows; to be read only.
         self.part = core.published.part
         #: Adds the VRM's services to a server, for readers in the same thread.
         self.register = core.published.register
-        #: Returns a clause on why management is down; empty while it is up.
-        self.management_down = core.management.why_down
         #: Recommendations of balancing and power management.
         self.recommendations = self.part(RecommendationLog)
         #: The distributed switch, if there is one; to be read only.
@@ -128,6 +127,10 @@ class VrmInspection:
         #: Reasons for which VMs of the datacenter file did not start at the launch, by name.
         self.start_failures = start_failures
         self._rules = rules
+
+    def management_down(self) -> str:
+        """Return a clause on why management is down; empty while it is up."""
+        return self._core.management.why_down()
 
     @property
     def revision(self) -> int:
