@@ -74,7 +74,7 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
     try:
         written = load(source, datasets=datasets) if is_file else None
     except DatacenterFileError as error:
-        hints = _hints_without_base(source, state, known)
+        hints = _hints_without_base(source, state, known) if known else []
         raise DatacenterFileError([*error.mistakes, *hints], error.located) from error
     name = written.name if written is not None else source or _only(known)
     if origin is None:

@@ -232,6 +232,13 @@ def test_the_hint_for_another_file_names_only_its_own_datacenter(
         find_origin("other.yaml", state)
 
 
+def test_there_is_no_hint_without_anything_to_resume() -> None:
+    Path("other.yaml").write_text("base: missing.yaml")
+    with pytest.raises(InvalidInput) as refusal:
+        find_origin("other.yaml", "")
+    assert "--resume" not in str(refusal.value)
+
+
 def test_a_missing_policy_is_refused(tmp_path: Path) -> None:
     (cluster,) = world_state().datacenter.clusters
     ended_run(1, clusters=(replace(cluster, policy=f"{tmp_path}/mine.py:Mine"),))
