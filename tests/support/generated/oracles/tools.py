@@ -33,9 +33,8 @@ _AT_S, _LASTS_S = 600.0, 1800.0
 #: The tools meet other phases of heartbeats, renewals, retries and samples of DRS.
 _PHASES_S, _PHASES_SHARE = 35.0, 0.1
 
-#: Warning of a launch in which a VM has found no room, or a service lacks a VM that is off.
-#: Experiments or surveys refuse such a file.
-_INCOMPLETE_LAUNCH = ".* VMs did not start|services not responding"
+#: Warnings of a launch whose file experiments or surveys refuse.
+_NO_ROOM, _SERVICE_DOWN = ".* VMs did not start", "services not responding"
 
 
 def check_shortcuts(loaded: Loaded, findings: Findings) -> None:
@@ -81,12 +80,14 @@ def _exact_run_with_other_delays(loaded: Loaded, draw: int) -> Run:
 
 def check_tools(plan: Plan, findings: Findings, folder: Path) -> None:
     """Ask all tools what the death of the host of ``db-1`` costs."""
+    leaves_vm_off = any(vm.get("start") is False or "created_at" in vm for vm in plan.file["vms"])
+    expected_warning = f"{_NO_ROOM}|{_SERVICE_DOWN}" if leaves_vm_off else _NO_ROOM
     try:
         with warnings.catch_warnings():
-            warnings.filterwarnings("error", _INCOMPLETE_LAUNCH, RuntimeWarning)
+            warnings.filterwarnings("error", expected_warning, RuntimeWarning)
             answers = answers_to(Question(plan.file, "db-1", _AT_S, _LASTS_S), folder)
     except (InvalidInput, Refused, RuntimeWarning) as refusal:
-        if isinstance(refusal, RuntimeWarning) and not re.match(_INCOMPLETE_LAUNCH, str(refusal)):
+        if isinstance(refusal, RuntimeWarning) and not re.match(expected_warning, str(refusal)):
             raise
         findings.refused["file"] = str(refusal)
         return
