@@ -31,7 +31,7 @@ from fusion.chaos.experiment.spec import Experiment, PlannedFault
 from fusion.chaos.faults.kinds import ENDS, FaultMechanism
 from fusion.chaos.faults.late_effects import acts_after_s, unnoticed_s
 from fusion.chaos.faults.parameters import LinkFault
-from fusion.chaos.faults.reach import why_empty
+from fusion.chaos.faults.reach import RunningVm, reach, why_empty
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.unexpected_reach import further_hosts, intact_links
 from fusion.errors import FusionError
@@ -67,6 +67,8 @@ class _FaultRecord:
     peers: tuple[str, ...] = ()
     #: VMs that were on the target hosts.
     vms: tuple[str, ...] = ()
+    #: VMs that it can hit directly, or through their hosts or storage.
+    reached_vms: tuple[str, ...] = ()
     #: Time until its effect begins, if that waits for a timer such as a lease.
     acts_after_s: float = 0.0
     #: Warning for the report if its targets have no VMs or volumes.
@@ -172,6 +174,7 @@ class RunFaults:
         record.fault, record.targets = fault, fault.targets
         record.out_of_reach = dict.fromkeys(_lost_to_conflicts(record, parties, host_of), _CONFLICT)
         record.vms = _vms_on_targets(fault, parties, host_of)
+        record.reached_vms = reach(fault, datacenter, _placed_vms(datacenter, host_of)).vms
         record.acts_after_s = acts_after_s(fault, datacenter, is_lasting=planned.to_the_end)
         # The file says where volumes are, which is outdated once an operation has moved them.
         if fault.kind.spec.stops_vms or not self._may_move_volumes:
@@ -320,6 +323,12 @@ def _vms_on_targets(fault: Fault, parties: Parties, host_of: Mapping[str, str]) 
     )
 
 
+def _placed_vms(datacenter: Datacenter, host_of: Mapping[str, str]) -> list[RunningVm]:
+    """Return the VMs of the file that are on a host."""
+    specs = (vm.spec for vm in datacenter.vms if host_of.get(vm.spec.name))
+    return [RunningVm.of(spec, host_of[spec.name]) for spec in specs]
+
+
 def _as_evidence(record: _FaultRecord, datacenter: Datacenter, end_s: float) -> ObservedFault:
     """Return ``record`` under the field names that reports have released."""
     planned, had_effect = record.planned, bool(record.affected_targets)
@@ -333,6 +342,7 @@ def _as_evidence(record: _FaultRecord, datacenter: Datacenter, end_s: float) -> 
         peers=record.peers,
         planes=planes_of(planned.parameters),
         vms=record.vms,
+        reached_vms=record.reached_vms,
         began_s=record.began_s,
         ended_s=end_s if record.ended_s is None else record.ended_s,
         to_the_end=planned.to_the_end,

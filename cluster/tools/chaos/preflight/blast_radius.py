@@ -59,18 +59,8 @@ def blast_radius(loaded: Loaded, run: Run) -> BlastRadius:
         *(recovery.vm for recovery in run.recoveries),
         *_with_gaps(loaded, run, hibernated | halted),
     ]
-    on_hosts = (vm for fault in run.faults for vm in fault.vms)
-    carried = dict.fromkeys((*on_hosts, *_on_targeted_storage(loaded, run)))
+    carried = dict.fromkeys(vm for fault in run.faults for vm in (*fault.vms, *fault.reached_vms))
     return BlastRadius(planned_radius(loaded), tuple(dict.fromkeys(affected)), tuple(carried))
-
-
-def _on_targeted_storage(loaded: Loaded, run: Run) -> Iterator[str]:
-    """Yield the VMs that the file gives a volume on an array or a datastore that had a fault."""
-    targets = {target for fault in run.faults for target in fault.targets}
-    for vm in loaded.datacenter.vms:
-        volumes = loaded.datacenter.volumes_of(vm.spec)
-        if any(volume.array in targets or volume.datastore in targets for volume in volumes):
-            yield vm.spec.name
 
 
 def _in_unintended_states(

@@ -1,14 +1,23 @@
 """The groups and counts of a report agree with what the faults did."""
 
+import pytest
+
 from cluster.tools.chaos.report.page import page
-from tests.support.experiments.lab_experiments import CLIENT, db_with, fault, simulate
+from tests.support.experiments.lab_experiments import CLIENT, POOL, db_with, fault, simulate
 
-SAN = {"storage": {"arrays": [{"name": "san", "datastores": [{"name": "a", "capacity": "1TiB"}]}]}}
+ARRAY = {"name": "san", "datastores": [{"name": "a", "capacity": "1TiB"}]}
+SAN = {"storage": {"arrays": [ARRAY]}}
+PAIR = {"storage": {"arrays": [ARRAY | {"standby": True}]}}
 
 
-def test_the_vms_of_a_hung_array_are_not_unexpected(tmp_path):
-    evidence = simulate(tmp_path, SAN | CLIENT, [fault("array_hang", 2, "san", lasts=6)], 15)
-    assert evidence.blast.actual == ("san", "db")
+@pytest.mark.parametrize(
+    ("storage", "kind", "target"),
+    [(SAN, "array_hang", "san"), (PAIR, "array_node_crash", "san-a"), (POOL, "host_crash", "h3")],
+    ids=["array", "node of an array", "host of a pool"],
+)
+def test_the_vms_on_storage_that_fails_are_not_unexpected(tmp_path, storage, kind, target):
+    evidence = simulate(tmp_path, storage | CLIENT, [fault(kind, 2, target, lasts=10)], 25)
+    assert evidence.blast.actual == (target, "db")
     assert evidence.blast.carried == ("db",)
 
 
