@@ -146,7 +146,7 @@ def one_more_host(
     clusters: Iterable[str],
     fault_targets: Collection[str],
 ) -> Edit:
-    """Return the edit that adds a host to each of ``clusters``, whose ``fault_targets`` fail."""
+    """Return the edit that adds a host to each of ``clusters``. ``fault_targets`` will fail."""
     changes: list[FileChange] = []
     for cluster in clusters:
         of_cluster, _ = new_hosts(file, datacenter, cluster, fault_targets, 1)

@@ -51,7 +51,7 @@ class TrafficSilences:
         self._senders_left_s = math.inf
 
     def note_senders(self, now_s: float, *, have_left: bool) -> None:
-        """End the effect of failed requests once no sender can ever disprove them."""
+        """End the outage once all senders are at the second site, where they get no responses."""
         left_s = self._senders_left_s = min(self._senders_left_s, now_s) if have_left else math.inf
         self._failing = [(from_s, min(to_s, left_s)) for from_s, to_s in self._failing]
 

@@ -1,4 +1,4 @@
-"""Links that a fault leaves intact, and hosts that it affects, although its name suggests not."""
+"""Surprises in a fault's reach: links that it leaves intact, and other hosts that it affects."""
 
 from __future__ import annotations
 

@@ -81,7 +81,7 @@ class Needs:
         # The record of guests dates a wait for storage earlier than clients notice it.
         from_s = max(absent_s.get(vm, state.at_s), state.since_s)
         if vm in state.silent and from_s + need.takeover_s + self._facts.slack_s < at_s:
-            # Users still ask it, so it has responded since, as it does from the other site.
+            # The takeover would be over by now, so the VM has responded since, from either site.
             from_s = max(from_s, self._named_since_s(name, vm, at_s, lambda it: it.silent))
         return self._of_takeover(via, need, state, vm, from_s=from_s, at_s=at_s)
 

@@ -73,7 +73,7 @@ class NetworkFaults:
         return wait
 
     def with_cut_after_boot(self, wait: Wait) -> Wait:
-        """Return an open ``wait`` with a step without a timer after the boot of a cut-off host.
+        """Return ``wait`` with no expected end if its host will be cut off after booting.
 
         The VRM sees that a host has power, but not that it will be unable to register.
         """

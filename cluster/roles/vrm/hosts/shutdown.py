@@ -41,7 +41,7 @@ class VmShutdown:
 
     @contextmanager
     def naming_stopped_vms(self, host: Host) -> Iterator[None]:
-        """Have an error of the block name the VMs of ``host`` that were shut down in vain."""
+        """If the block fails, add to its error the VMs of ``host`` that were already shut down."""
         vms = self.core.inventory.workloads_on(host)
         running = [vm for vm in vms if vm.desired is Desired.RUNNING]
         try:

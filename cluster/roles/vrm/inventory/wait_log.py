@@ -107,8 +107,8 @@ def _key(wait: Wait) -> _Key:
 def _is_another_timer(old: Wait, new: Wait, *, ran_out_unseen: bool) -> bool:
     """Return whether the timer has started again, or another key of the file sets its length.
 
-    A wait without a known beginning continues the ``old`` one, unless that ``ran_out_unseen``
-    while the VRM was away.
+    A wait with no known start continues ``old``, unless the old timer expired while the VRM was
+    down (``ran_out_unseen``).
     """
     is_new_beginning = new.from_s < FIRST_SEEN or ran_out_unseen
     begins_later = is_new_beginning and old.from_s + _SAME_S < new.from_s

@@ -162,7 +162,7 @@ class BootNeeds:
         await self.core.clock.sleep(self.core.interval_s)
         self._ending.discard(vm)
 
-    # Answers to other parts
+    # Outage breakdowns and skips
 
     def _declare_waits(self, waits: list[Wait]) -> None:
         """Add to ``waits`` why each stalled guest is down. Outage breakdowns are made of these."""
