@@ -18,6 +18,8 @@ from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsQuery
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
 from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
+from cluster.rpc.v1.pairs_pb2 import ListPairsQuery, Pair
+from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
 from cluster.rpc.v1.pools_pb2 import PoolStates, ReadPoolStatesQuery
 from cluster.rpc.v1.pools_pb2_grpc import PoolsStub
 from cluster.rpc.v1.power_pb2 import PowerListRequest, WatchdogLog
@@ -91,6 +93,8 @@ class Reading:
     #: Arrays that boot and the last power cuts, and all recorded waits.
     power: SitePower = field(default_factory=lambda: SitePower({}, ()))
     waits: Sequence[Wait] = ()
+    #: Pairs of the VMs with fault tolerance.
+    ft_pairs: Sequence[Pair] = ()
 
 
 async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
@@ -146,6 +150,7 @@ async def read(
             active=active,
             rolled=rolled,
             elsewhere=await _elsewhere(channel),
+            ft_pairs=await _ft_pairs(channel, status),
             watchdogs=watchdogs,
             began_s={task.entity: task.started_s for task in tasks if task.kind in _BOOTS},
             host_shutdowns=[task for task in tasks if task.kind in HOST_SHUTDOWNS],
@@ -197,6 +202,13 @@ async def _watchdogs(network: Network, status: pb.Status) -> WatchdogLog:
     stub = WatchdogsStub(network.channel(BMC, Plane.BMC))
     log: WatchdogLog = await stub.ReadWatchdogs(PowerListRequest(), timeout=ANSWER_S)
     return log
+
+
+async def _ft_pairs(channel: grpc.aio.Channel, status: pb.Status) -> Sequence[Pair]:
+    if not any(vm.spec.HasField("fault_tolerance") for vm in status.vms):
+        return ()
+    answer = await FaultToleranceStub(channel).ListPairs(ListPairsQuery(), timeout=ANSWER_S)
+    return list(answer.pairs)
 
 
 async def _events(vrm: VrmStub) -> list[pb.Event]:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from cluster.api.operations.present_state import Reading
 from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
 from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.agent_pb2 import PAIR_PHASE_COPYING
 from cluster.rpc.v1.pools_pb2 import CopyStatus
 from cluster.rpc.v1.services_pb2 import SERVICE_STATE_DOWN
 from cluster.runtime.site_loss import faults_of_parts
@@ -514,6 +515,10 @@ def _left_out(
             "missing storage heartbeats but not yet VRM heartbeats, and treated as up",
         ),
         (reading.elsewhere, "at the other site, and not simulated"),
+        (
+            [it.vm_name for it in reading.ft_pairs if it.phase == PAIR_PHASE_COPYING],
+            "still being copied to an FT standby, and treated as protected",
+        ),
         (_in_state(vms, VmState.HIBERNATED), "hibernated, and treated as stopped"),
         (_in_state(vms, VmState.CREATING), "being created, and treated as stopped"),
         (_in_state(vms, VmState.MIGRATING), "migrating, and treated as still on the source host"),

@@ -60,11 +60,18 @@ class PresentInventory:
         now_s = reading.status.now_s
         ports_by_vm = ports_of(reading.ports)
         vms_of_file = {vm.spec.name: vm for vm in running.vms}
+        standbys = {pair.vm_name: pair.standby for pair in reading.ft_pairs}
         #: Clusters with their present settings and rules.
         self.clusters = clusters_of(running.clusters, reading)
         #: VMs that exist now, without their hosts.
         self.vms = [
-            _present_vm(vm, vms_of_file.get(vm.spec.name), now_s, ports_by_vm.get(vm.spec.name, {}))
+            _present_vm(
+                vm,
+                vms_of_file.get(vm.spec.name),
+                now_s,
+                ports_by_vm.get(vm.spec.name, {}),
+                standbys.get(vm.spec.name, ""),
+            )
             for vm in reading.status.vms
             if VM_STATE_OF[vm.state] is not VmState.DELETING
         ]
@@ -158,10 +165,12 @@ def _present_vm(
     in_file: PlannedVm | None,
     now_s: float,
     ports: Mapping[int, network_pb2.Port],
+    standby: str,
 ) -> PlannedVm:
     """Return a VM as the VRM reports it, with its ``ports`` by the number of the network card.
 
-    ``in_file`` is the VM of that name in the datacenter file, if there is one.
+    ``in_file`` is the VM of that name in the datacenter file, if there is one. ``standby`` is the
+    host of its FT standby, or empty.
     """
     spec = convert.vm_from_message(vm.spec)
     state = VM_STATE_OF[vm.state]
@@ -186,6 +195,7 @@ def _present_vm(
         deleted_s=in_file.deleted_s - now_s if in_file else float("inf"),
         assumed_load=with_same_load.assumed_load if with_same_load else False,
         assumed_peak=with_same_load.assumed_peak if with_same_load else "",
+        initial_standby=standby,
     )
 
 

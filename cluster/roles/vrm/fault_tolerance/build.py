@@ -57,6 +57,9 @@ def build(
         resync=resync,
         lease_s=datacenter.lease_s,
         speed=speed,
+        initial_standbys={
+            vm.spec.name: vm.initial_standby for vm in datacenter.vms if vm.initial_standby
+        },
     )
     core.hooks.pair_ended.follow(lambda vm: migration.service.queue.wake())
     core.hooks.standby_in_the_way.follow(keeper.release)

@@ -33,7 +33,7 @@ array grants only one of the three changes from there, so at most one host conti
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 
@@ -120,6 +120,8 @@ class PairKeeper:
     lease_s: float
     #: Emulated seconds per real second, which limit the rate of checkpoints; 0 for no such limit.
     speed: float
+    #: Hosts of the first standbys, by the names of the VMs. Other VMs leave the choice to the VRM.
+    initial_standbys: Mapping[str, str]
 
     def __post_init__(self) -> None:
         #: Reads epochs from home arrays that may not answer.
@@ -206,7 +208,10 @@ class PairKeeper:
 
     async def _keep(self, vm: Vm) -> None:
         """Protect ``vm``, again after the end of each pair, for as long as that is wanted."""
+        is_new = self.core.pairs.of(vm) is None
         pair = self.core.pairs.add(vm, self.core.clock.now())
+        if is_new and vm.name in self.initial_standbys:
+            pair.former = self.core.inventory.known_host(self.initial_standbys[vm.name])
         backoff_s = self.core.interval_s
         longest_backoff_s = MOST_BACKOFF_INTERVALS * self.core.interval_s
         while True:
@@ -272,17 +277,17 @@ class PairKeeper:
     def _choose_standby(self, pair: Pair) -> Host:
         """Return the host for the next standby.
 
-        A host that the operator has named comes first, and then the standby from before a resume of
-        the datacenter. Standbys that have failed, and a primary that has lost the VM, come last.
+        A host that the operator has named comes first, and then the standby from before a resume or
+        a forecast. Standbys that have failed, and a primary that has lost the VM, come last.
 
         Raises ``Refused`` if there is none yet, or if it is better to wait for a host that is being
         switched on.
         """
-        standby_before_resume = pair.former
+        former_standby = pair.former
         pair.former = None
-        if standby_before_resume is not None and pair.named is None:
+        if former_standby is not None and pair.named is None:
             with suppress(Refused):
-                return self.placing.choose(pair.vm, standby_before_resume)
+                return self.placing.choose(pair.vm, former_standby)
 
         avoided = list(pair.failed)
         if pair.suspect is not None:

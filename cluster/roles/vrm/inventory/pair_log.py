@@ -66,7 +66,7 @@ class Pair:
     takeovers: int = 0
     under_way: bool = False
     named: Host | None = None  # standby that the operator wants
-    former: Host | None = None  # standby before a resume of the datacenter
+    former: Host | None = None  # standby before a resume, or in the datacenter of a forecast
     left: Host | None = None  # from which a standby has taken the VM last, and when
     left_s: float = -math.inf
     left_paused_s: float | None = None  # pause of the guest then, if the standby reported it
