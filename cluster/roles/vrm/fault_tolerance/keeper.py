@@ -698,7 +698,9 @@ class PairKeeper:
 
     def _fail_over(self, pair: Pair, host: Host) -> None:
         """Have a VM restarted that was lost with ``host``."""
-        seen_s = self.core.inventory.last_seen_s(host)
+        incarnation = pair.primary_incarnation if host is pair.primary else pair.standby_incarnation
+        has_rebooted = host.incarnation != incarnation  # so its last report is not about the VM
+        seen_s = -1.0 if has_rebooted else self.core.inventory.last_seen_s(host)
         loss = self._host_losses.pop(pair, None) or Loss(FailoverCause.HALTED, seen_s)
         if pair.vm.host is host:
             since_s = min(loss.last_seen_s, pair.down_s)
