@@ -43,6 +43,7 @@ def check_sites(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> None:
 def _check_groups(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> None:
     group_of: dict[str, str] = {}
     places: dict[str, str] = {}
+    protected = {name for plan in vms if plan.group.fault_tolerance for name in plan.names}
     for index, group in enumerate(file.site_groups):
         place = f"site_groups[{index}]"
         first = places.setdefault(group.name, place)
@@ -72,6 +73,12 @@ def _check_groups(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> Non
                     )
         if problem := _need_in_later_step(sorted(ours), group.order, vms):
             mistakes.add(f"{place}.order", f"{problem}; list the VMs it needs first")
+        if with_standby := sorted(ours & protected):
+            mistakes.add(
+                f"{place}.vms",
+                f"{with_standby[0]} has fault_tolerance, so it can't be copied to another site; "
+                "remove it from the group, or remove that key",
+            )
         for vm in sorted(ours):
             other = group_of.setdefault(vm, group.name)
             if other != group.name:
