@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass, replace
 
@@ -20,6 +21,7 @@ from cluster.roles.vrm.sites.starting import OrderedStart, StartOrder
 from cluster.roles.vrm.sites.stopping import GroupStop, is_at_rest
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
+from cluster.roles.vrm.vms.boot_needs import OF_NEEDS
 from cluster.roles.vrm.vms.group_start import summary
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1.recoveries_pb2 import Recovery
@@ -27,6 +29,7 @@ from fusion.availability.sites import RecoveryKind
 from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.sites import SiteRole
+from fusion.vms.boot_needs import vms_of_need
 from fusion.vms.clones import CloneSettings
 
 #: Kind of the tasks.
@@ -124,13 +127,16 @@ class RecoveryTests:
         if copy is None or self.copies.is_served(group.name):
             raise Refused("the copy no longer exists")
         recovery.copy_s, orders = copy.instant_s, dict[str, Task]()
-        for vm in copy.vms:
-            if vm.name in group.settings.stopped:
-                continue
-            name = prefix + (vm.name if len(prefix + vm.name) <= _NAME else vm.id)
-            values = vm_to_message(replace(vm.spec, vnics=self.networks.cards(vm.spec, prefix)))
-            changes = Changes(values, FieldMask(paths=["vnics"]))
-            orders[vm.name] = self.copies.clone(group.name, vm, CloneSettings(name), "", changes)
+        vms = [vm for vm in copy.vms if vm.name not in group.settings.stopped]
+        clone_names = {
+            vm.name: prefix + (vm.name if len(prefix + vm.name) <= _NAME else vm.id) for vm in vms
+        }
+        for vm in vms:
+            needs = tuple(_need_of_clone(need, clone_names, prefix) for need in vm.spec.boot_needs)
+            spec = replace(vm.spec, vnics=self.networks.cards(vm.spec, prefix), boot_needs=needs)
+            changes = Changes(vm_to_message(spec), FieldMask(paths=["vnics", "boot_needs"]))
+            settings = CloneSettings(clone_names[vm.name])
+            orders[vm.name] = self.copies.clone(group.name, vm, settings, "", changes)
         while task not in self._called_off and not all(each.ended for each in orders.values()):
             await self.core.clock.sleep(self.core.interval_s / 2)
         if task in self._called_off:
@@ -158,7 +164,7 @@ class RecoveryTests:
             recovery,
             vms,
             group.settings.order,
-            answers=lambda vm: vm.works,
+            answers=lambda vm: vm.works and vm.guest_fault not in OF_NEEDS,
             wanted=lambda: not (recovery.problem or task in self._called_off),
             stuck=stuck,
         )
@@ -262,6 +268,15 @@ class RecoveryTests:
             await self._remove(task, recovery, f"{RESTARTED}; try again")
 
         self.core.spawn(remove())
+
+
+def _need_of_clone(need: str, clone_names: Mapping[str, str], prefix: str) -> str:
+    """Return a boot need that the clones of a test meet as their group would meet ``need``."""
+    members = vms_of_need(need, clone_names)
+    if not members:
+        return need  # only a VM of this site can meet it, as after a real failover
+    keep_their_names = all(clone_names[vm] == prefix + vm for vm in members)
+    return prefix + need if keep_their_names else clone_names[members[0]]
 
 
 def _prefix(task: Task) -> str:
