@@ -67,7 +67,7 @@ def next_copy_s(copied_s: float, interval_s: float, expected_s: float, heartbeat
 def start_bound_s(boots_s: Iterable[float], heartbeat_s: float) -> float:
     """Return the longest time from the takeover of a group until its last VM answers.
 
-    ``boots_s`` has the longest boot of each step.
+    ``boots_s`` has the longest boot of each step, and those of the hosts that steps wait for.
     """
     return heartbeat_s + sum(boot_s + STEP_HEARTBEATS * heartbeat_s for boot_s in boots_s)
 

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from cluster.roles.vrm.agents.array_client import ArrayClient
-from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.vms.starter import StartFailure, VmStarter
 from fusion.errors import FusionError
 from fusion.policy.swap_room import take_swap_room
@@ -29,6 +29,12 @@ class GroupRoom:
                 for each in (await self.arrays.datastores(array)).datastores:
                     free_bytes[each.name] = each.capacity_bytes - each.allocated_bytes
         return free_bytes
+
+    def hosts_to_power_on(self, vms: Sequence[Vm]) -> set[Host]:
+        """Return the hosts on standby that a start of ``vms`` would need."""
+        without_host = [*self.starter.placer.without_host(vms)]
+        standby_hosts = self.starter.core.standby_hosts
+        return set(standby_hosts.choose(without_host, {}).values()) if without_host else set()
 
     def lacking(
         self, vms: Sequence[Vm], *, after: Sequence[Vm] = (), free_bytes: Mapping[str, int] = {}

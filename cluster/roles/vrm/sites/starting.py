@@ -11,6 +11,7 @@ from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.sites.recovery_log import RecoveryLog
 from cluster.roles.vrm.sites.room import GroupRoom
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.vms.boot_needs import OF_NEEDS
 from cluster.roles.vrm.vms.group_start import GroupStart, summary
 from cluster.roles.vrm.vms.starter import StartFailure
 from cluster.rpc.v1.recoveries_pb2 import Recovery, RecoveryStep
@@ -80,6 +81,9 @@ class OrderedStart:
         steps = start_steps([*order.vms], order.order)
         specs = ([order.vms[name].spec for name in names] for names in steps)
         boots_s = [max(longest_boots_s(self.arrays, each)) for each in specs]
+        # Each step may wait for hosts on standby, and the slowest ones may each delay another step.
+        hosts = self.room.hosts_to_power_on([vm for vm in order.vms.values() if vm.host is None])
+        boots_s += sorted((host.spec.boot_s for host in hosts), reverse=True)[: len(steps)]
         order.recovery.bound_s = bound_before_s + start_bound_s(boots_s, self.core.interval_s)
         for names in steps:
             order.recovery.steps.add(vms=names, started_s=-1.0, answered_s=-1.0)
@@ -150,5 +154,8 @@ def _can_start(vm: Vm) -> bool:
 
 
 def _without_answer(vms: Sequence[Vm]) -> str:
-    states = [f"{vm.name} ({vm.state})" for vm in vms]
+    states = [
+        f"{vm.name} ({'unmet boot_needs' if vm.guest_fault in OF_NEEDS else vm.state})"
+        for vm in vms
+    ]
     return f"there is no response from {some_of(states)}"
