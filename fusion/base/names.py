@@ -58,8 +58,8 @@ def suggestion(written: str, possible: Iterable[str], otherwise: str) -> str:
 
 
 def capitalised(text: str) -> str:
-    """Return ``text`` as the beginning of a sentence. Unlike ``str.capitalize``, it keeps "VM"."""
-    return text[:1].upper() + text[1:]
+    """Return ``text`` as the beginning of a sentence. It keeps names such as "VM" and "vSAN"."""
+    return text if text[1:2].isupper() else text[:1].upper() + text[1:]
 
 
 def format_names(names: Sequence[str], most: int) -> str:

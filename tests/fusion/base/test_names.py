@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.base.names import closest, format_names, is_misspelt, suggestion
+from fusion.base.names import capitalised, closest, format_names, is_misspelt, suggestion
 
 HOSTS = [f"cna-{number:02d}" for number in range(1, 9)]
 
@@ -59,3 +59,11 @@ def test_of_many_names_the_first_are_listed_and_the_others_counted() -> None:
 )
 def test_a_similar_name_is_not_a_misspelt_one(written, name, expected):
     assert is_misspelt(written, name) == expected
+
+
+@pytest.mark.parametrize(
+    ("clause", "sentence"),
+    [("a VM waits", "A VM waits"), ("VM db", "VM db"), ("vSAN uses", "vSAN uses"), ("", "")],
+)
+def test_a_sentence_keeps_the_capitals_of_names(clause, sentence):
+    assert capitalised(clause) == sentence
