@@ -178,13 +178,15 @@ def standby(cluster: vrm.Cluster) -> str:
 
 def vm_phrase(vm: vrm.Vm) -> str:
     """Return the state of a VM; one that is paused for lack of storage is frozen."""
+    if vm.copy:  # of a VM at the other site
+        return "copy"
     return "frozen" if vm_state(vm) == "paused" and vm.held else vm_state(vm)
 
 
 def vm_columns(vms: Iterable[vrm.Vm]) -> list[Column]:
     found = list(vms)
     rows = [vm_row(vm) for vm in found]
-    states = ["copy" if row["copy"] else vm_phrase(vm) for row, vm in zip(rows, found, strict=True)]
+    states = [vm_phrase(vm) for vm in found]
     disks = [_disk(row) for row in rows]
     return [
         Column("ID", [row["id"] for row in rows], dispensable=2),
