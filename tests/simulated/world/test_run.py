@@ -33,18 +33,18 @@ def test_a_run_goes_to_its_end_and_finds_nothing() -> None:
 
 
 def test_one_seed_gives_one_digest_whoever_looks_on() -> None:
-    class Looker:
-        looks = 0
+    class Sampler:
+        samples = 0
 
         def observe(self, world: SimulatedWorld) -> None:
             self.samples += 1
 
-    request, looker = with_orders(small_request(for_s=120.0)), Looker()
+    request, sampler = with_orders(small_request(for_s=120.0)), Sampler()
     first = run(request)
-    second = run(request, journal=Journal(), observers=[looker])
+    second = run(request, journal=Journal(), observers=[sampler])
     other = run(request.with_seed(2))
     assert first.digest == second.digest != other.digest
-    assert looker.samples == 121  # every tick of a second, and the end
+    assert sampler.samples == 121  # every tick of a second, and the end
 
 
 def test_the_world_is_looked_at_in_the_middle_of_ticks() -> None:
