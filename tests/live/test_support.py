@@ -80,7 +80,7 @@ elif any("fork_server" in word for word in sys.orig_argv):
 """
 
 #: Without a connection, and after a timeout.
-_NO_RESPONSE = "(is not responding|did not respond)"
+_NO_RESPONSE = "(not responding|did not respond)"
 
 _PASSWORD = "k3Vq-planted-Xw9"
 
