@@ -20,7 +20,6 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.sites.group_log import GroupLog, SiteGroup
 from cluster.roles.vrm.sites.recovery_log import RecoveryLog
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog
-from cluster.roles.vrm.vms.boot_needs import OF_NEEDS
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import recoveries_pb2 as pb
 from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesServicer
@@ -60,9 +59,7 @@ class ClientAnswers:
     def answers(self, vm: Vm, group: SiteGroup) -> bool:
         """Return whether a VM of ``group`` has answered its clients since this site serves it."""
         fresh_since_s = self.core.clock.now() - FRESH * self.core.interval_s
-        # The guest waits for other VMs that it needs at boot, or has given up on them.
-        lacks_boot_needs = vm.guest_fault in OF_NEEDS
-        if lacks_boot_needs or not vm.works:
+        if vm.lacks_boot_needs or not vm.works:
             return False
         has_vrm_restarted = self.core.generation > 1
         if has_vrm_restarted and self._began_s > fresh_since_s:

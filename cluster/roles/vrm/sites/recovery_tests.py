@@ -21,7 +21,6 @@ from cluster.roles.vrm.sites.starting import OrderedStart, StartOrder
 from cluster.roles.vrm.sites.stopping import GroupStop, is_at_rest
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
-from cluster.roles.vrm.vms.boot_needs import OF_NEEDS
 from cluster.roles.vrm.vms.group_start import summary
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1.recoveries_pb2 import Recovery
@@ -164,7 +163,7 @@ class RecoveryTests:
             recovery,
             vms,
             group.settings.order,
-            answers=lambda vm: vm.works and vm.guest_fault not in OF_NEEDS,
+            answers=lambda vm: vm.works and not vm.lacks_boot_needs,
             wanted=lambda: not (recovery.problem or task in self._called_off),
             stuck=stuck,
         )

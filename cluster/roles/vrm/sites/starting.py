@@ -11,7 +11,6 @@ from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.sites.recovery_log import RecoveryLog
 from cluster.roles.vrm.sites.room import GroupRoom
 from cluster.roles.vrm.tasks.tasks import Task
-from cluster.roles.vrm.vms.boot_needs import OF_NEEDS
 from cluster.roles.vrm.vms.group_start import GroupStart, summary
 from cluster.roles.vrm.vms.starter import StartFailure
 from cluster.rpc.v1.recoveries_pb2 import Recovery, RecoveryStep
@@ -155,7 +154,6 @@ def _can_start(vm: Vm) -> bool:
 
 def _without_answer(vms: Sequence[Vm]) -> str:
     states = [
-        f"{vm.name} ({'unmet boot_needs' if vm.guest_fault in OF_NEEDS else vm.state})"
-        for vm in vms
+        f"{vm.name} ({'unmet boot_needs' if vm.lacks_boot_needs else vm.state})" for vm in vms
     ]
     return f"there is no response from {some_of(states)}"

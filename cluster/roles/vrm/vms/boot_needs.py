@@ -28,9 +28,6 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.vms.boot_needs import NeedMatcher, cycles_among, format_cycle, format_needs
 
-#: Guest faults that are due to needs: the guest is waiting for them, or has given up.
-OF_NEEDS = (GUEST_FAULT_AWAITS_NEEDS, GUEST_FAULT_MISSED_NEEDS)
-
 #: Heartbeat intervals for which a stalled guest is remembered without a report of its fault, as
 #: while it moves to another host. That is twice the time after which a report is late.
 _REMEMBERED_INTERVALS = 2 * LATE
@@ -115,7 +112,7 @@ class BootNeeds:
             return False
         unreported_for_s = self.core.clock.now() - stall.reported_at_s
         is_recent = unreported_for_s <= _REMEMBERED_INTERVALS * self.core.interval_s
-        return vm.guest_fault in OF_NEEDS or (is_recent and bool(stall.unmet))
+        return vm.lacks_boot_needs or (is_recent and bool(stall.unmet))
 
     def _waiting_vms(self) -> list[Vm]:
         waiting = (vm for vm in self._stalls if vm.guest_fault == GUEST_FAULT_AWAITS_NEEDS)
