@@ -12,7 +12,8 @@ from fusion.health.accounts.accounting import all_accounts, open_accounts
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.history import History
 from fusion.health.accounts.outage_account import OutageAccount
-from fusion.health.accounts.site_waits import with_site_waits, with_vms_elsewhere
+from fusion.health.accounts.site_stays import OtherSite, with_stays_elsewhere
+from fusion.health.accounts.site_waits import with_site_waits
 from fusion.health.faults import InjectedFault
 from fusion.policy.sites import SiteRole
 from fusion.spec import Datacenter
@@ -37,12 +38,15 @@ async def explain(
             faults = [InjectedFault.of(span) for span in await connection.faults.recent()]
             waits = with_site_waits(facts.waits, (), faults, outages)
             facts = replace(facts, waits=waits, faults=faults)
-    facts = with_vms_elsewhere(facts, await _vms_elsewhere(connection))
+    facts = with_stays_elsewhere(facts, await _other_site(connection))
     return open_accounts(facts) if only_open else all_accounts(facts)
 
 
-async def _vms_elsewhere(connection: Connection) -> list[str]:
-    """Return the VMs of the groups that the other site serves."""
+async def _other_site(connection: Connection) -> OtherSite:
     site = await read_own_site(connection)
     roles = (SiteRole.FOLLOWING, SiteRole.OVERTAKEN)
-    return [vm for group in site.groups if group.seat.role in roles for vm in group.vms]
+    return OtherSite(
+        site.other,
+        group_vms={vm for group in site.groups for vm in group.vms},
+        served_vms={vm for group in site.groups if group.seat.role in roles for vm in group.vms},
+    )

@@ -1,14 +1,12 @@
-"""Facts that a site's own VRM cannot record: its power cuts, and VMs that run elsewhere."""
+"""Facts that a site's own VRM cannot record: its power cuts, and recoveries elsewhere."""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from fusion.chaos.faults.kinds import Extent, spec_of
 from fusion.health.accounts.causes import WaitCause
-from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
 
@@ -39,27 +37,6 @@ def with_site_waits(
             ordered_s = (it.from_s for it in recoveries if it.vm == vm and it.to_s > cut.from_s)
             losses.append(replace(cut, vm=vm, to_s=min([cut.to_s, *ordered_s])))
     return [*waits, *losses, *recoveries]
-
-
-def with_vms_elsewhere(facts: Facts, vms: Collection[str]) -> Facts:
-    """Return ``facts`` in which ``vms``, which the other site serves, are not down for this one.
-
-    This site doesn't see them start there. Their clients do, if they have any.
-    """
-    guests = dict(facts.guests or {})
-    ends_s: dict[str, float] = {}
-    for vm in vms:
-        if (own := guests.get(vm)) and own[-1].is_open:
-            *earlier, outage = own
-            answered_s = (to_s for _, to_s in facts.gaps.get(vm, ()) if to_s > outage.from_s)
-            ends_s[vm] = min(answered_s, default=outage.steps[-1].from_s)
-            guests[vm] = [*earlier, outage.ended(ends_s[vm])]
-    waits = [
-        wait.ended(ends_s.get(wait.vm, math.inf))
-        for wait in facts.waits
-        if wait.from_s < ends_s.get(wait.vm, math.inf)
-    ]
-    return replace(facts, guests=guests, waits=waits) if ends_s else facts
 
 
 def _power_cuts(waits: Iterable[Wait], faults: Iterable[InjectedFault]) -> list[Wait]:
