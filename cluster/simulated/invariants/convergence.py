@@ -196,8 +196,7 @@ def _waits_for_operator(scene: Scene, task: TaskFact) -> bool:
     """Return whether ``task`` starts a site group, and cannot end until an operator cancels it.
 
     A site group is a set of VMs that fail over to the other site together. Its start waits until
-    the VMs answer their clients, the senders of requests in the datacenter file. A VM cannot answer
-    if an operator has closed its port, or has taken away the volume that its client uses.
+    the VMs answer their clients, the senders of requests in the datacenter file.
     """
     starts_site_group = task.kind == START
     return starts_site_group and cannot_answer(scene, group=task.entity)

@@ -55,12 +55,15 @@ def copied_vms(site: Scene) -> set[int]:
 
 
 def cannot_answer(site: Scene, group: str) -> bool:
-    """Return whether an operator has taken the volume of a client from a VM of a group, or closed
-    its port. That holds up the start of the group.
+    """Return whether a VM holds up the start of its group until an operator acts.
+
+    Its boot needs aren't met at this site, its port is closed, or its client's volume is gone.
     """
     if site.facts is None or site.other is None or group not in groups_at(site):
         return False
     vms = {vm.name: vm for vm in site.facts.part(GroupLog).vms(groups_at(site)[group])}
+    if any(vm.lacks_boot_needs for vm in vms.values()):
+        return True
     for client in (*site.datacenter.clients, *site.other.datacenter.clients):
         if (vm := vms.get(client.vm)) is None:
             continue

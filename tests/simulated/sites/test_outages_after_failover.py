@@ -10,7 +10,7 @@ from tests.cluster.telemetry.observe.test_rules import needs_promtool
 from tests.simulated.telemetry.test_alerts_and_health import described
 from tests.support.experiments.one_fault import datacenter_for
 from tests.support.monitoring.scraped_runs import ScrapedRun
-from tests.support.worlds.simulations import simulate
+from tests.support.worlds.simulations import simulate, violations
 
 STAY_S = 150
 
@@ -102,6 +102,7 @@ def test_a_vm_that_cannot_start_at_the_other_site_waits_for_its_recovery(tmp_pat
         with pytest.raises(FusionError, match="unmet boot_needs"):
             dc.sites.groups["shop"].fail_over()
         (outage,) = outages(dc)
+        assert violations(dc, settled=True) == []  # although the start still waits
 
     assert "recovery at site lyon" in outage
 
