@@ -16,6 +16,8 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.waits import Wait
 
+_NO_ESTIMATE = "no time estimate"
+
 
 class OtherSite(NamedTuple):
     """The paired site, the VMs of all site groups, and those of them that it serves now."""
@@ -96,7 +98,11 @@ def _moves(vm: str, stay: _Stay, *, here: str, there: str) -> list[Wait]:
         Wait(vm, WaitCause.SITE_RECOVERY, there, stay.handed_over_s, stay.started_there_s),
         Wait(vm, WaitCause.SITE_RECOVERY, here, stay.stopped_there_s, stay.booted_here_s),
     )
-    return [move for move in moves if move.from_s < move.to_s]
+    return [
+        replace(move, detail=_NO_ESTIMATE) if move.is_open else move
+        for move in moves
+        if move.from_s < move.to_s
+    ]
 
 
 def _outside(waits: Sequence[Wait], stay: _Stay) -> Iterator[Wait]:

@@ -15,7 +15,12 @@ from fusion.units import format_duration
 
 NO_TIMER = "won't recover automatically; it needs a repair or an operator"
 NO_KNOWN_END = "may not recover automatically"
-_AFTER_BOOT = "will be back when it has booted"
+
+#: Estimates for waits that usually end by themselves, where their duration isn't known.
+_UNTIMED_ENDS = {
+    WaitCause.GUEST_BOOT: "will be back when it has booted",
+    WaitCause.SITE_RECOVERY: "won't be back until the recovery has finished",
+}
 
 #: Names that a sentence lists; more are counted.
 MOST_NAMES = 3
@@ -153,8 +158,8 @@ def recovery_estimate(account: OutageAccount, now_s: float) -> RecoveryEstimate:
     if endless := [wait for wait in awaited if not wait.has_timer]:
         is_known = any(wait.cause.spec.ending is not Ending.UNKNOWN for wait in endless)
         end = NO_TIMER if is_known else NO_KNOWN_END
-        if all(wait.cause is WaitCause.GUEST_BOOT for wait in endless):
-            end = _AFTER_BOOT
+        if all(wait.cause in _UNTIMED_ENDS for wait in endless):
+            end = _UNTIMED_ENDS[endless[0].cause]
         return RecoveryEstimate(tuple(map(format_wait, endless)), end, has_timer=False)
     wait = next((it for it in awaited if it.returns_s == math.inf), awaited[0])
     end = f"about {format_span(max(wait.due_s - now_s, 1.0))} left"

@@ -171,6 +171,7 @@ def test_an_open_outage_has_an_end_unless_any_wait_lacks_a_timer():
         "now: pool tank blocked",
         "won't recover automatically; it needs a repair or an operator",
     ]
+    assert lines(wait("site-recovery", 150))[-1] == "won't be back until the recovery has finished"
 
 
 VMS = st.sampled_from(["db", "web-1", "web-2"])
