@@ -1,5 +1,5 @@
 # Everything runs in .venv, made on first use from the index that pip is set up for.
-# It gets the newest supported Python that is found, or the one that PYTHON=... names.
+# It gets the Python of .python-version from PATH, or the one that PYTHON=... names.
 BIN := .venv/bin
 
 # Tests start hundreds of processes; without stored bytecode, each compiles all modules again.

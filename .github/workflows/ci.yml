@@ -23,7 +23,7 @@ jobs:
     # Debian has all programs as packages. Tests need the privileges for network namespaces, and an
     # init process that collects the processes which they kill.
     container:
-      image: python:3.11-bookworm
+      image: python:3.14-bookworm
       options: --privileged --init --shm-size=1g
     strategy:
       fail-fast: false
@@ -41,6 +41,9 @@ jobs:
       - uses: actions/checkout@v5
       # The checkout belongs to another user than the container's root, so git would refuse it.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - run: .ci/run ${{ matrix.part }}
       - uses: actions/upload-artifact@v6
         if: always()
@@ -62,6 +65,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version-file: .python-version
       - run: python -m pip install --constraint constraints.txt . pytest pytest-timeout hypothesis
       - run: pytest tests/cluster/system tests/systems

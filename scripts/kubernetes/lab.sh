@@ -39,7 +39,7 @@ check() {
         PATH=$PATH:/usr/sbin command -v "${entry%:*}" >/dev/null || packages+=("${entry#*:}")
     done
     ((${#packages[@]} == 0)) || lacks+=("packages: apt-get install ${packages[*]}")
-    python3 -c 'import pip, tomllib' 2>/dev/null || lacks+=("python3 3.11 or later, with pip")
+    python3 -c 'import pip, tomllib' 2>/dev/null || lacks+=("python3 with pip and tomllib")
     for entry in "${CONTROLLERS[@]}"; do
         [ -d "/sys/fs/cgroup/$entry" ] || { lacks+=("cgroups of version 1 (there is no /sys/fs/cgroup/$entry)"); break; }
     done
@@ -67,7 +67,7 @@ install() {
     [ -e base.done ] || { make_base; touch base.done; }
 }
 
-# A stand-in for python:3.12-slim: Debian, Python in /usr/local, and like it without bytecode.
+# A stand-in for python:3.14-slim: Debian, Python in /usr/local, and like it without bytecode.
 make_base() {
     local mirror suite
     suite=$(. /etc/os-release; echo "$VERSION_CODENAME")
@@ -76,7 +76,7 @@ make_base() {
     PATH=$PATH:/usr/sbin unshare --mount debootstrap --variant=minbase "$suite" base "$mirror" >debootstrap.log
     rm -rf base/usr/local base/var/cache/apt/* base/var/lib/apt/lists/* base/usr/share/{doc,locale,man}
     micromamba create -y -q -p "$LAB/base/usr/local" --relocate-prefix /usr/local --always-copy \
-        --no-pyc -c conda-forge python=3.12 pip
+        --no-pyc -c conda-forge python=3.14 pip
     find base/usr/local -name '*.pyc' -delete
     # The first process of each pod: it collects orphans, and ends at SIGTERM.
     mkdir pause
@@ -123,7 +123,7 @@ _build() {
     }
     save() { "${b[@]}" push "${policy[@]}" --quiet "localhost/$1" "docker-archive:$LAB/images/$2.tar:localhost/$1"; }
     from_folder pause pause:1 --entrypoint '["/pause"]'
-    from_folder base python:3.12-slim --env PATH=/usr/local/bin:/usr/sbin:/usr/bin --env LANG=C.UTF-8
+    from_folder base python:3.14-slim --env PATH=/usr/local/bin:/usr/sbin:/usr/bin --env LANG=C.UTF-8
     "${b[@]}" build "${policy[@]}" --pull=never --isolation chroot --network host --layers --volume "$LAB/wheels:/wheels:ro" \
         --ulimit "nofile=$(ulimit -Hn):$(ulimit -Hn)" --ulimit "nproc=$(ulimit -Hu):$(ulimit -Hu)" \
         --volume "$LAB/pip.conf:/etc/pip.conf:ro" --file "$1/helm/Dockerfile" \

@@ -11,7 +11,7 @@
 set -euo pipefail
 clone=$(cd "$(dirname "$0")/../.." && pwd)
 folder=${FUSION_WINE:-${XDG_CACHE_HOME:-$HOME/.cache}/fusion-wine}
-version=3.12
+version=$(cat "$clone/.python-version")
 # The names of many users have a space or an accent, and so have the paths of their programs.
 venv='C:\my café\venv'
 

@@ -1,8 +1,7 @@
-"""The versions of Python that the project names, and the one that ``make`` chooses."""
+"""The Python version that the project names, and the interpreter that ``make`` chooses."""
 
 from __future__ import annotations
 
-import shutil
 import subprocess
 import sys
 import tomllib
@@ -16,9 +15,10 @@ SCRIPT = ROOT / "scripts" / "make-venv.sh"
 
 #: Runs the code of ``-c`` in a real Python with a changed identity, and only marks a new ``venv``.
 FAKE = """#!{python} -IS
-import os, sys, sysconfig, types
+import os, shutil, sys, sysconfig, types
 if sys.argv[1:3] == ["-m", "venv"]:
-    os.makedirs(sys.argv[-1] + "/bin", exist_ok=True)
+    shutil.rmtree(sys.argv[-1], ignore_errors=True)
+    os.makedirs(sys.argv[-1] + "/bin")
     if not {makes_venv}:
         sys.exit(1)
     for name in ("pip", "python"):
@@ -48,7 +48,6 @@ class Machine:
         self.places = [folder / "first place", folder / "second"]
         for place in self.places:
             place.mkdir()
-        (self.places[1] / "sort").symlink_to(shutil.which("sort") or "sort")
 
     def install(self, name: str, minor: int, place: int = 0, **changes: object) -> Path:
         file = self.places[place] / name
@@ -82,32 +81,31 @@ def machine(tmp_path: Path) -> Machine:
     return Machine(tmp_path)
 
 
-def test_all_name_the_same_versions() -> None:
+def test_all_name_the_same_version() -> None:
+    version = (ROOT / ".python-version").read_text(encoding="utf-8").strip()
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     allowed = SpecifierSet(project["requires-python"])
-    first, *_, last = [minor for minor in range(100) if f"3.{minor}" in allowed]
-    assert f"Python 3.{first} to 3.{last}" in (ROOT / "README.md").read_text(encoding="utf-8")
-    assert f"oldest={first} newest={last}" in SCRIPT.read_text(encoding="utf-8")
+    assert [f"3.{minor}" for minor in range(100) if f"3.{minor}" in allowed] == [version]
+    for page in ("README.md", "docs/start/install.md"):
+        assert f"Python {version}" in (ROOT / page).read_text(encoding="utf-8")
 
 
-def test_the_newest_supported_one_is_chosen_under_any_name(machine: Machine) -> None:
+def test_the_supported_one_is_chosen_under_any_name(machine: Machine) -> None:
     machine.install("python3", 15)
-    machine.install("python3.12", 12)
-    newest = machine.install("python", 14, place=1)
-    assert machine.chosen() == newest
+    machine.install("python3.13", 13)
+    supported = machine.install("python", 14, place=1)
+    assert machine.chosen() == supported
 
 
 def test_the_path_decides_between_equal_versions(machine: Machine) -> None:
-    machine.install("python3", 11, place=1)
-    first = machine.install("python3.11", 11)
+    machine.install("python3", 14, place=1)
+    first = machine.install("python3.14", 14)
     assert machine.chosen() == first
 
 
 def test_a_failing_shim_hides_nothing(machine: Machine) -> None:
-    machine.install("python3", 11)
-    for name in ("python3.13", "python3.12"):
-        machine.install_failing_shim(name)
-    hidden = machine.install("python3.12", 12, place=1)
+    machine.install_failing_shim("python3.14")
+    hidden = machine.install("python3.14", 14, place=1)
     assert machine.chosen() == hidden
 
 
@@ -125,14 +123,14 @@ def test_a_failing_shim_hides_nothing(machine: Machine) -> None:
 )
 def test_an_unsuitable_one_is_passed_over(machine: Machine, defect: dict) -> None:
     machine.install("python3.14", 14, **defect)
-    older = machine.install("python3", 11)
-    assert machine.chosen() == older
+    later = machine.install("python3", 14, place=1)
+    assert machine.chosen() == later
 
 
 def test_the_variable_wins(machine: Machine) -> None:
     machine.install("python3.14", 14)
-    named = machine.install("python3.12", 12)
-    assert machine.chosen(PYTHON="python3.12") == named
+    named = machine.install("mine", 14)
+    assert machine.chosen(PYTHON="mine") == named
 
 
 @pytest.mark.parametrize(("name", "why"), [("python3", "is 3.9"), ("absent", "does not run")])
@@ -141,23 +139,28 @@ def test_a_wrong_variable_is_refused(machine: Machine, name: str, why: str) -> N
     machine.install("python3.14", 14)
     made = machine.make(PYTHON=name)
     assert made.returncode == 1
-    assert f"PYTHON={name} {why}; Python 3.11 to 3.14 is needed" in made.stderr
+    assert f"PYTHON={name} {why}; Python 3.14 is needed" in made.stderr
     assert not (machine.folder / ".venv").exists()
 
 
 def test_an_existing_environment_is_kept(machine: Machine) -> None:
-    older = machine.install("python3", 11)
-    assert machine.chosen() == older
+    kept = machine.install("python3", 14, place=1)
+    assert machine.chosen() == kept
     machine.install("python3.14", 14)
-    assert machine.make().stderr == ""
-    assert ".venv keeps its Python 3.11" in machine.make(PYTHON="python3.14").stderr
-    assert machine.chosen() == older
+    assert machine.chosen() == kept
+
+
+def test_an_environment_with_another_version_is_replaced(machine: Machine) -> None:
+    older = machine.install("python3.11", 11)
+    subprocess.run([older, "-m", "venv", machine.folder / ".venv"], check=True)
+    supported = machine.install("python3.14", 14)
+    assert machine.chosen() == supported
 
 
 def test_the_message_without_any_names_what_was_found(machine: Machine) -> None:
-    assert machine.make().stderr.startswith("Python 3.11 to 3.14 is needed")
+    assert machine.make().stderr.startswith("Python 3.14 is needed")
     machine.install("python3", 10)
-    without_venv = machine.install("python3.12", 12, lacks="ensurepip")
+    without_venv = machine.install("python3.14", 14, lacks="ensurepip")
     made = machine.make()
     assert made.returncode == 1
     assert str(without_venv) in made.stderr

@@ -135,7 +135,7 @@ class Relay:
 def _context(purpose: ssl.Purpose, files: Tls) -> ssl.SSLContext:
     """Return a context that requires certificates of the datacenter's authority, as gRPC does.
 
-    Python 3.13 would also refuse authorities without a declared key usage.
+    By default, Python would also refuse authorities without a declared key usage.
     """
     context = ssl.create_default_context(purpose, cafile=files.ca)
     context.load_cert_chain(files.certificate, files.key)
