@@ -17,8 +17,7 @@ monotonic: Callable[[], float]
 unix: Callable[[], float]
 
 if sys.platform == "win32":
-    # Before Python 3.13, ``time.monotonic`` has steps of 16 ms there.
-    monotonic = partial(time.perf_counter)
+    monotonic = partial(time.monotonic)
     unix = partial(time.time)
 else:
     # This is the clock of ``time.monotonic``, on macOS and on Linux.

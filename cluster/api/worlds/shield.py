@@ -85,8 +85,6 @@ def _serve(jobs: Iterable[_Job[Any]]) -> None:
         sys.settrace(trace)
     for job in jobs:
         job.run()
-    # Before Python 3.13, a thread that has used ``logging`` would stay listed for good.
-    getattr(threading, "_active", {}).pop(threading.get_ident(), None)
 
 
 class _Job(Generic[T]):

@@ -40,7 +40,7 @@ _BETWEEN = {"random", "secrets", "uuid", "numpy", "threading", "concurrent", "so
 
 #: Loggers read the clock for each record; they get the emulated time.
 _LOGGING = {"logging", "structlog"}
-#: Conversion of emulated seconds, by clock: from Python 3.13 on, logging reads ``time_ns``.
+#: Conversion of emulated seconds, by clock: structlog reads ``time``, and logging ``time_ns``.
 _LOGGED: dict[str, Callable[[float], float]] = {
     "time.time": float,
     "time.time_ns": lambda now_s: round(now_s * 1e9),
