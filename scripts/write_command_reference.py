@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster.cli.main import whole_command
+from cluster.cli.terminal.help_labels import usage_name
 
 FOLDER = Path(__file__).parent.parent / "docs" / "reference" / "cli"
 
@@ -73,9 +74,9 @@ def _description(words: str, command: Any) -> Iterator[str]:
     shown = [each for each in command.params if not each.hidden]
     arguments = [each for each in shown if each.param_type_name == "argument"]
     options = [each for each in shown if each.param_type_name == "option"]
-    usage = [words, *map(_argument, arguments), *["[OPTIONS]"] * bool(options)]
+    usage = [words, *map(usage_name, arguments), *["[OPTIONS]"] * bool(options)]
     yield f"    {' '.join(usage)}\n"
-    rows = [(_argument(each), each) for each in arguments]
+    rows = [(usage_name(each), each) for each in arguments]
     rows += [(_option(each), each) for each in options if not set(COMMON) & set(each.opts)]
     if rows:
         yield from ("| argument or option | meaning |", "|---|---|")
@@ -83,13 +84,6 @@ def _description(words: str, command: Any) -> Iterator[str]:
         yield ""
     if common := [f"`{name}`" for name in COMMON if any(name in each.opts for each in options)]:
         yield f"[Common options](../commands.md#common-options): {', '.join(common)}.\n"
-
-
-def _argument(argument: Any) -> str:
-    name: str = argument.metavar or argument.name.upper()
-    if argument.nargs == -1 and "..." not in name:
-        name += "..."
-    return name if argument.required or name.startswith("[") else f"[{name}]"
 
 
 def _option(option: Any) -> str:
@@ -101,7 +95,7 @@ def _option(option: Any) -> str:
 
 def _meaning(parameter: Any) -> str:
     sentences = [_cell(parameter.help or "")]
-    if choices := getattr(parameter.type, "choices", None):
+    if choices := parameter.type_descriptor.choices:
         sentences.append(f"One of {', '.join(f'`{_value(each)}`' for each in choices)}.")
     default = parameter.default
     if parameter.required and parameter.param_type_name == "option":

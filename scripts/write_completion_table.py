@@ -191,7 +191,7 @@ def _option(option: Any, command: str) -> dict[str, Any]:
 
 
 def _values(parameter: Any, place: str) -> Sequence[str]:
-    if choices := getattr(parameter.type, "choices", None):
+    if choices := parameter.type_descriptor.choices:
         return [str(each) for each in choices]
     for pattern, values in EXCEPTIONS.items():
         if re.fullmatch(pattern, place):

@@ -125,16 +125,29 @@ _TOO_MANY = re.compile(r"Got unexpected extra arguments? ?\(?s?\)? \((.+)\)\.?$"
 SHARED = ("--json", "--datacenter", "-d", "--no-wait")
 
 
-def in_plain_words(sentence: str) -> str:
-    """Return a sentence of typer about a value without the names of its types."""
-    sentence = re.sub(r"is not a valid int(eger)?( range)?", "is not a whole number", sentence)
-    sentence = re.sub(r"is not a valid float( range)?", "is not a number", sentence)
-    sentence = re.sub(r"is not in the range x>=(\S+)", r"is too small; the minimum is \1", sentence)
-    return re.sub(
-        r"is not in the range (\S+?)<=x<=(\S+)",
-        r"is out of range; must be between \1 and \2",
-        sentence,
-    )
+def in_plain_words(invalid: Any) -> str:
+    """Return what is wrong with a value, given typer's ``BadParameter``.
+
+    Typer passes on the messages of pydantic, which don't name the value.
+    """
+    if not hasattr(invalid.__cause__, "errors"):
+        return str(invalid.message)
+    error = invalid.__cause__.errors()[0]
+    value, least, most = error["input"], invalid.param.min, invalid.param.max
+    match error["type"]:
+        case "int_parsing" | "int_parsing_size":
+            return f"{value!r} is not a whole number"
+        case "float_parsing":
+            return f"{value!r} is not a number"
+        case "greater_than_equal" | "less_than_equal" if None not in (least, most):
+            return f"{value} is out of range; must be between {least} and {most}"
+        case "greater_than_equal":
+            return f"{value} is too small; the minimum is {least}"
+        case "less_than_equal":
+            return f"{value} is too large; the maximum is {most}"
+        case "value_error":
+            return str(error["ctx"]["error"])
+    return str(invalid.message)
 
 
 def explanation(sentence: str, context: Any, arguments: Sequence[str]) -> str | None:

@@ -116,10 +116,14 @@ def _failed(problem: FusionError, arguments: Sequence[str]) -> int:
 def _misused(
     problem: Exception, arguments: Sequence[str], fail: Callable[[FusionError], int]
 ) -> int:
-    sentence = problem.format_message()  # type: ignore[attr-defined]
-    context = getattr(problem, "ctx", None)
+    from typer import BadParameter
+
     from cluster.cli.terminal.misuse import explanation, in_plain_words
 
+    if isinstance(problem, BadParameter):
+        problem.message = in_plain_words(problem)
+    sentence = problem.format_message()  # type: ignore[attr-defined]
+    context = getattr(problem, "ctx", None)
     explained = explanation(sentence, context, arguments)
     if explained:
         return fail(InvalidInput(explained))
@@ -127,7 +131,7 @@ def _misused(
         print(sentence, file=sys.stderr)
         return ExitCode.BAD_INPUT
     see = f"; see '{context.command_path} --help'" if context is not None else ""
-    return fail(InvalidInput(f"{in_plain_words(sentence.rstrip('.'))}{see}"))
+    return fail(InvalidInput(f"{sentence.rstrip('.')}{see}"))
 
 
 def error_for_users(error: Exception, arguments: Sequence[str]) -> FusionError:

@@ -19,7 +19,7 @@ from fusion.base.host_names import HostNames
 from fusion.base.valid_names import composed
 
 #: Parameters whose words are passed on to another program, and so must stay as they were typed.
-_PASSED_ON = ("command",)
+_PASSED_ON = {"command"}
 
 
 def with_typed_names(callback: Callable[..., Any], parameters: Sequence[Any]) -> Any:
@@ -28,16 +28,12 @@ def with_typed_names(callback: Callable[..., Any], parameters: Sequence[Any]) ->
     ``callback`` is the function of a command, and ``parameters`` are the options and arguments
     that Typer has built for that command.
     """
-    text_parameters = [
-        each.name for each in parameters if each.type.name == "text" and each.name not in _PASSED_ON
-    ]
     can_use_running_datacenter = any("--datacenter" in each.opts for each in parameters)
 
     @wraps(callback)
     def wrapper(**arguments: Any) -> Any:
-        for name in text_parameters:
-            if name in arguments:
-                arguments[name] = _composed(arguments[name])
+        for name in arguments.keys() - _PASSED_ON:
+            arguments[name] = _composed(arguments[name])
         # Loading a datacenter takes time, so the output calls this only when it needs the hosts.
         load_host_names: Callable[[], HostNames]
         if can_use_running_datacenter:

@@ -105,3 +105,14 @@ def test_groups_and_their_parts_have_the_help_of_the_whole_command(
         if words != ["observe", "lst"]:  # there, the word names a datacenter
             expected = running.run(whole_command, words), capsys.readouterr()
             assert (run(words), capsys.readouterr()) == expected
+
+
+@pytest.mark.parametrize(
+    ("words", "arguments"), [("vm stop", "VM..."), ("vm show", "VM"), ("console", "[NAME|DIR]...")]
+)
+def test_the_help_labels_arguments_as_the_manual_does_and_gives_flags_no_value(
+    fusion: Fusion, words: str, arguments: str
+) -> None:
+    shown = fusion(*words.split(), "--help").out
+    assert f"Usage: fusion {words} [OPTIONS] {arguments} " in shown
+    assert "<bool>" not in shown
