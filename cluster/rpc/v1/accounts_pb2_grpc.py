@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import accounts_pb2 as cluster_dot_rpc_dot_v1_dot_accounts__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class AccountsStub(object):
+class AccountsStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -61,7 +61,7 @@ class AccountsStub(object):
                 _registered_method=True)
 
 
-class AccountsServicer(object):
+class AccountsServicer:
     """Missing associated documentation comment in .proto file."""
 
     def ListAccounts(self, request, context):
@@ -132,7 +132,7 @@ def add_AccountsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Accounts(object):
+class Accounts:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

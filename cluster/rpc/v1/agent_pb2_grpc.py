@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import agent_pb2 as cluster_dot_rpc_dot_v1_dot_agent__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class AgentStub(object):
+class AgentStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -176,7 +176,7 @@ class AgentStub(object):
                 _registered_method=True)
 
 
-class AgentServicer(object):
+class AgentServicer:
     """Missing associated documentation comment in .proto file."""
 
     def StartVms(self, request, context):
@@ -536,7 +536,7 @@ def add_AgentServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Agent(object):
+class Agent:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import alarms_pb2 as cluster_dot_rpc_dot_v1_dot_alarms__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class AlarmsStub(object):
+class AlarmsStub:
     """Served by the VRM.
     """
 
@@ -67,7 +67,7 @@ class AlarmsStub(object):
                 _registered_method=True)
 
 
-class AlarmsServicer(object):
+class AlarmsServicer:
     """Served by the VRM.
     """
 
@@ -151,7 +151,7 @@ def add_AlarmsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Alarms(object):
+class Alarms:
     """Served by the VRM.
     """
 

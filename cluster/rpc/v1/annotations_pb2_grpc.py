@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import annotations_pb2 as cluster_dot_rpc_dot_v1_dot_annotations__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class AnnotationsStub(object):
+class AnnotationsStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -51,7 +51,7 @@ class AnnotationsStub(object):
                 _registered_method=True)
 
 
-class AnnotationsServicer(object):
+class AnnotationsServicer:
     """Missing associated documentation comment in .proto file."""
 
     def ListAnnotations(self, request, context):
@@ -99,7 +99,7 @@ def add_AnnotationsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Annotations(object):
+class Annotations:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import arbiter_pb2 as cluster_dot_rpc_dot_v1_dot_arbiter__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class ArbiterStub(object):
+class ArbiterStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -41,7 +41,7 @@ class ArbiterStub(object):
                 _registered_method=True)
 
 
-class ArbiterServicer(object):
+class ArbiterServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Ping(self, request, context):
@@ -66,7 +66,7 @@ def add_ArbiterServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Arbiter(object):
+class Arbiter:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod
@@ -97,7 +97,7 @@ class Arbiter(object):
             _registered_method=True)
 
 
-class ArbiterVoteStub(object):
+class ArbiterVoteStub:
     """Vote of the arbiter in a cluster with a quorum, for hosts that lack exactly one.
     """
 
@@ -114,7 +114,7 @@ class ArbiterVoteStub(object):
                 _registered_method=True)
 
 
-class ArbiterVoteServicer(object):
+class ArbiterVoteServicer:
     """Vote of the arbiter in a cluster with a quorum, for hosts that lack exactly one.
     """
 
@@ -140,7 +140,7 @@ def add_ArbiterVoteServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArbiterVote(object):
+class ArbiterVote:
     """Vote of the arbiter in a cluster with a quorum, for hosts that lack exactly one.
     """
 

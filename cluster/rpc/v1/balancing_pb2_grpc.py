@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import balancing_pb2 as cluster_dot_rpc_dot_v1_dot_balancing__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class BalancingStub(object):
+class BalancingStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -61,7 +61,7 @@ class BalancingStub(object):
                 _registered_method=True)
 
 
-class BalancingServicer(object):
+class BalancingServicer:
     """Missing associated documentation comment in .proto file."""
 
     def GetBalancing(self, request, context):
@@ -134,7 +134,7 @@ def add_BalancingServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Balancing(object):
+class Balancing:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod
@@ -273,7 +273,7 @@ class Balancing(object):
             _registered_method=True)
 
 
-class PlacementRulesStub(object):
+class PlacementRulesStub:
     """Rules for the hosts of VMs. Every placement follows them.
     """
 
@@ -305,7 +305,7 @@ class PlacementRulesStub(object):
                 _registered_method=True)
 
 
-class PlacementRulesServicer(object):
+class PlacementRulesServicer:
     """Rules for the hosts of VMs. Every placement follows them.
     """
 
@@ -365,7 +365,7 @@ def add_PlacementRulesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class PlacementRules(object):
+class PlacementRules:
     """Rules for the hosts of VMs. Every placement follows them.
     """
 

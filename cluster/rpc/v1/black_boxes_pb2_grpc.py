@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import black_boxes_pb2 as cluster_dot_rpc_dot_v1_dot_black__boxes__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class BlackBoxesStub(object):
+class BlackBoxesStub:
     """A host answers with its own boxes, an array with the copies that came with renewals, and the VRM
     with those that it has stored and with the answers of both.
     """
@@ -43,7 +43,7 @@ class BlackBoxesStub(object):
                 _registered_method=True)
 
 
-class BlackBoxesServicer(object):
+class BlackBoxesServicer:
     """A host answers with its own boxes, an array with the copies that came with renewals, and the VRM
     with those that it has stored and with the answers of both.
     """
@@ -70,7 +70,7 @@ def add_BlackBoxesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class BlackBoxes(object):
+class BlackBoxes:
     """A host answers with its own boxes, an array with the copies that came with renewals, and the VRM
     with those that it has stored and with the answers of both.
     """

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import capture_pb2 as cluster_dot_rpc_dot_v1_dot_capture__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class CapturesStub(object):
+class CapturesStub:
     """Served by agents.
     """
 
@@ -42,7 +42,7 @@ class CapturesStub(object):
                 _registered_method=True)
 
 
-class CapturesServicer(object):
+class CapturesServicer:
     """Served by agents.
     """
 
@@ -70,7 +70,7 @@ def add_CapturesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Captures(object):
+class Captures:
     """Served by agents.
     """
 
@@ -102,7 +102,7 @@ class Captures(object):
             _registered_method=True)
 
 
-class PortTrafficStub(object):
+class PortTrafficStub:
     """Served by the VRM for operators.
     """
 
@@ -124,7 +124,7 @@ class PortTrafficStub(object):
                 _registered_method=True)
 
 
-class PortTrafficServicer(object):
+class PortTrafficServicer:
     """Served by the VRM for operators.
     """
 
@@ -162,7 +162,7 @@ def add_PortTrafficServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class PortTraffic(object):
+class PortTraffic:
     """Served by the VRM for operators.
     """
 

@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import clones_pb2 as cluster_dot_rpc_dot_v1_dot_clones__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class ClonesStub(object):
+class ClonesStub:
     """FAILED_PRECONDITION: the state of the source does not allow it. INVALID_ARGUMENT: among others, a name
     is taken. Then nothing has changed.
     """
@@ -44,7 +44,7 @@ class ClonesStub(object):
                 _registered_method=True)
 
 
-class ClonesServicer(object):
+class ClonesServicer:
     """FAILED_PRECONDITION: the state of the source does not allow it. INVALID_ARGUMENT: among others, a name
     is taken. Then nothing has changed.
     """
@@ -72,7 +72,7 @@ def add_ClonesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Clones(object):
+class Clones:
     """FAILED_PRECONDITION: the state of the source does not allow it. INVALID_ARGUMENT: among others, a name
     is taken. Then nothing has changed.
     """
@@ -105,7 +105,7 @@ class Clones(object):
             _registered_method=True)
 
 
-class TemplatesStub(object):
+class TemplatesStub:
     """A template is a frozen image that cannot run. VMs are made from it.
     """
 
@@ -142,7 +142,7 @@ class TemplatesStub(object):
                 _registered_method=True)
 
 
-class TemplatesServicer(object):
+class TemplatesServicer:
     """A template is a frozen image that cannot run. VMs are made from it.
     """
 
@@ -216,7 +216,7 @@ def add_TemplatesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Templates(object):
+class Templates:
     """A template is a frozen image that cannot run. VMs are made from it.
     """
 

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import copies_pb2 as cluster_dot_rpc_dot_v1_dot_copies__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class GroupCopiesStub(object):
+class GroupCopiesStub:
     """Served by a VRM for that of the datacenter that serves a group. All requests can be repeated.
     """
 
@@ -57,7 +57,7 @@ class GroupCopiesStub(object):
                 _registered_method=True)
 
 
-class GroupCopiesServicer(object):
+class GroupCopiesServicer:
     """Served by a VRM for that of the datacenter that serves a group. All requests can be repeated.
     """
 
@@ -122,7 +122,7 @@ def add_GroupCopiesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class GroupCopies(object):
+class GroupCopies:
     """Served by a VRM for that of the datacenter that serves a group. All requests can be repeated.
     """
 

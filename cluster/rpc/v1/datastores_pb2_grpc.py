@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import datastores_pb2 as cluster_dot_rpc_dot_v1_dot_datastores__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class DatastoresStub(object):
+class DatastoresStub:
     """Service of the VRM for operators. A repeated `request_id` returns the same task.
     """
 
@@ -63,7 +63,7 @@ class DatastoresStub(object):
                 _registered_method=True)
 
 
-class DatastoresServicer(object):
+class DatastoresServicer:
     """Service of the VRM for operators. A repeated `request_id` returns the same task.
     """
 
@@ -138,7 +138,7 @@ def add_DatastoresServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Datastores(object):
+class Datastores:
     """Service of the VRM for operators. A repeated `request_id` returns the same task.
     """
 
@@ -278,7 +278,7 @@ class Datastores(object):
             _registered_method=True)
 
 
-class ArrayLayoutsStub(object):
+class ArrayLayoutsStub:
     """Service of an array for the VRM.
     """
 
@@ -295,7 +295,7 @@ class ArrayLayoutsStub(object):
                 _registered_method=True)
 
 
-class ArrayLayoutsServicer(object):
+class ArrayLayoutsServicer:
     """Service of an array for the VRM.
     """
 
@@ -323,7 +323,7 @@ def add_ArrayLayoutsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArrayLayouts(object):
+class ArrayLayouts:
     """Service of an array for the VRM.
     """
 

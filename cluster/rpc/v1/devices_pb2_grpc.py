@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import devices_pb2 as cluster_dot_rpc_dot_v1_dot_devices__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class DevicesStub(object):
+class DevicesStub:
     """Served by the VRM. What the guest of a running VM does not accept changes at its next restart:
     see `at_restart` of the VM.
     """
@@ -64,7 +64,7 @@ class DevicesStub(object):
                 _registered_method=True)
 
 
-class DevicesServicer(object):
+class DevicesServicer:
     """Served by the VRM. What the guest of a running VM does not accept changes at its next restart:
     see `at_restart` of the VM.
     """
@@ -135,7 +135,7 @@ def add_DevicesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Devices(object):
+class Devices:
     """Served by the VRM. What the guest of a running VM does not accept changes at its next restart:
     see `at_restart` of the VM.
     """

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import disk_moves_pb2 as cluster_dot_rpc_dot_v1_dot_disk__moves__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class ArrayDiskMovesStub(object):
+class ArrayDiskMovesStub:
     """Served by the role of local datastores, for the VRM. A hand-over to another host needs a
     reservation, and moves the volumes in its transaction. No reservation outlasts a restart of the role.
     """
@@ -68,7 +68,7 @@ class ArrayDiskMovesStub(object):
                 _registered_method=True)
 
 
-class ArrayDiskMovesServicer(object):
+class ArrayDiskMovesServicer:
     """Served by the role of local datastores, for the VRM. A hand-over to another host needs a
     reservation, and moves the volumes in its transaction. No reservation outlasts a restart of the role.
     """
@@ -154,7 +154,7 @@ def add_ArrayDiskMovesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArrayDiskMoves(object):
+class ArrayDiskMoves:
     """Served by the role of local datastores, for the VRM. A hand-over to another host needs a
     reservation, and moves the volumes in its transaction. No reservation outlasts a restart of the role.
     """

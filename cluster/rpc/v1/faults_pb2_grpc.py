@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import faults_pb2 as cluster_dot_rpc_dot_v1_dot_faults__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class FaultsStub(object):
+class FaultsStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -76,7 +76,7 @@ class FaultsStub(object):
                 _registered_method=True)
 
 
-class FaultsServicer(object):
+class FaultsServicer:
     """Missing associated documentation comment in .proto file."""
 
     def ListFaultKinds(self, request, context):
@@ -185,7 +185,7 @@ def add_FaultsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Faults(object):
+class Faults:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import flows_pb2 as cluster_dot_rpc_dot_v1_dot_flows__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class FlowsStub(object):
+class FlowsStub:
     """Served by processes of hosts for each other.
     """
 
@@ -42,7 +42,7 @@ class FlowsStub(object):
                 _registered_method=True)
 
 
-class FlowsServicer(object):
+class FlowsServicer:
     """Served by processes of hosts for each other.
     """
 
@@ -70,7 +70,7 @@ def add_FlowsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Flows(object):
+class Flows:
     """Served by processes of hosts for each other.
     """
 

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import guest_clusters_pb2 as cluster_dot_rpc_dot_v1_dot_guest__clusters__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class GuestClustersStub(object):
+class GuestClustersStub:
     """Served by the VRM, for operators.
     """
 
@@ -47,7 +47,7 @@ class GuestClustersStub(object):
                 _registered_method=True)
 
 
-class GuestClustersServicer(object):
+class GuestClustersServicer:
     """Served by the VRM, for operators.
     """
 
@@ -85,7 +85,7 @@ def add_GuestClustersServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class GuestClusters(object):
+class GuestClusters:
     """Served by the VRM, for operators.
     """
 
@@ -144,7 +144,7 @@ class GuestClusters(object):
             _registered_method=True)
 
 
-class ClusterMembersStub(object):
+class ClusterMembersStub:
     """Served by hosts for the members on them: to the VRM, and on the service plane to other members.
     """
 
@@ -171,7 +171,7 @@ class ClusterMembersStub(object):
                 _registered_method=True)
 
 
-class ClusterMembersServicer(object):
+class ClusterMembersServicer:
     """Served by hosts for the members on them: to the VRM, and on the service plane to other members.
     """
 
@@ -219,7 +219,7 @@ def add_ClusterMembersServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ClusterMembers(object):
+class ClusterMembers:
     """Served by hosts for the members on them: to the VRM, and on the service plane to other members.
     """
 

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import images_pb2 as cluster_dot_rpc_dot_v1_dot_images__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class ImagesStub(object):
+class ImagesStub:
     """Served by arrays on the storage plane.
     """
 
@@ -52,7 +52,7 @@ class ImagesStub(object):
                 _registered_method=True)
 
 
-class ImagesServicer(object):
+class ImagesServicer:
     """Served by arrays on the storage plane.
     """
 
@@ -107,7 +107,7 @@ def add_ImagesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Images(object):
+class Images:
     """Served by arrays on the storage plane.
     """
 
@@ -193,7 +193,7 @@ class Images(object):
             _registered_method=True)
 
 
-class SnapshotsStub(object):
+class SnapshotsStub:
     """Snapshots of the volumes that VMs have on this array. All requests can be repeated.
     FAILED_PRECONDITION: the epoch is not the current one, or the state does not allow it.
     """
@@ -241,7 +241,7 @@ class SnapshotsStub(object):
                 _registered_method=True)
 
 
-class SnapshotsServicer(object):
+class SnapshotsServicer:
     """Snapshots of the volumes that VMs have on this array. All requests can be repeated.
     FAILED_PRECONDITION: the epoch is not the current one, or the state does not allow it.
     """
@@ -343,7 +343,7 @@ def add_SnapshotsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Snapshots(object):
+class Snapshots:
     """Snapshots of the volumes that VMs have on this array. All requests can be repeated.
     FAILED_PRECONDITION: the epoch is not the current one, or the state does not allow it.
     """

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import machines_pb2 as cluster_dot_rpc_dot_v1_dot_machines__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class FaultBookStub(object):
+class FaultBookStub:
     """The book of faults, which the supervisor keeps. A call returns when all machines that answer have
     its change.
     """
@@ -48,7 +48,7 @@ class FaultBookStub(object):
                 _registered_method=True)
 
 
-class FaultBookServicer(object):
+class FaultBookServicer:
     """The book of faults, which the supervisor keeps. A call returns when all machines that answer have
     its change.
     """
@@ -88,7 +88,7 @@ def add_FaultBookServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class FaultBook(object):
+class FaultBook:
     """The book of faults, which the supervisor keeps. A call returns when all machines that answer have
     its change.
     """
@@ -148,7 +148,7 @@ class FaultBook(object):
             _registered_method=True)
 
 
-class RunFilesStub(object):
+class RunFilesStub:
     """Logs, black boxes and stores of one machine, which its relay serves.
     """
 
@@ -165,7 +165,7 @@ class RunFilesStub(object):
                 _registered_method=True)
 
 
-class RunFilesServicer(object):
+class RunFilesServicer:
     """Logs, black boxes and stores of one machine, which its relay serves.
     """
 
@@ -191,7 +191,7 @@ def add_RunFilesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class RunFiles(object):
+class RunFiles:
     """Logs, black boxes and stores of one machine, which its relay serves.
     """
 

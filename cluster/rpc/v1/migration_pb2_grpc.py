@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import migration_pb2 as cluster_dot_rpc_dot_v1_dot_migration__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class MigrationStub(object):
+class MigrationStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -41,7 +41,7 @@ class MigrationStub(object):
                 _registered_method=True)
 
 
-class MigrationServicer(object):
+class MigrationServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Receive(self, request_iterator, context):
@@ -67,7 +67,7 @@ def add_MigrationServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Migration(object):
+class Migration:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

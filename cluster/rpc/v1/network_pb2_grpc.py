@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import network_pb2 as cluster_dot_rpc_dot_v1_dot_network__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class NetworksStub(object):
+class NetworksStub:
     """Served by the VRM for operators. FAILED_PRECONDITION: the datacenter file has no `networks`.
     """
 
@@ -117,7 +117,7 @@ class NetworksStub(object):
                 _registered_method=True)
 
 
-class NetworksServicer(object):
+class NetworksServicer:
     """Served by the VRM for operators. FAILED_PRECONDITION: the datacenter file has no `networks`.
     """
 
@@ -314,7 +314,7 @@ def add_NetworksServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Networks(object):
+class Networks:
     """Served by the VRM for operators. FAILED_PRECONDITION: the datacenter file has no `networks`.
     """
 
@@ -751,7 +751,7 @@ class Networks(object):
             _registered_method=True)
 
 
-class NetworkUpdatesStub(object):
+class NetworkUpdatesStub:
     """Served by the VRM for hosts that lack the revision in the answer to a heartbeat.
     """
 
@@ -768,7 +768,7 @@ class NetworkUpdatesStub(object):
                 _registered_method=True)
 
 
-class NetworkUpdatesServicer(object):
+class NetworkUpdatesServicer:
     """Served by the VRM for hosts that lack the revision in the answer to a heartbeat.
     """
 
@@ -794,7 +794,7 @@ def add_NetworkUpdatesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class NetworkUpdates(object):
+class NetworkUpdates:
     """Served by the VRM for hosts that lack the revision in the answer to a heartbeat.
     """
 

@@ -7,7 +7,7 @@ from cluster.rpc.v1 import migration_pb2 as cluster_dot_rpc_dot_v1_dot_migration
 from cluster.rpc.v1 import pairs_pb2 as cluster_dot_rpc_dot_v1_dot_pairs__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -27,7 +27,7 @@ if _version_not_supported:
     )
 
 
-class FaultToleranceStub(object):
+class FaultToleranceStub:
     """Served by the VRM. Each order starts a task; a repeated request_id returns the task that it started.
     FAILED_PRECONDITION: the state of the VM, or that of the hosts, does not allow it.
     """
@@ -65,7 +65,7 @@ class FaultToleranceStub(object):
                 _registered_method=True)
 
 
-class FaultToleranceServicer(object):
+class FaultToleranceServicer:
     """Served by the VRM. Each order starts a task; a repeated request_id returns the task that it started.
     FAILED_PRECONDITION: the state of the VM, or that of the hosts, does not allow it.
     """
@@ -139,7 +139,7 @@ def add_FaultToleranceServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class FaultTolerance(object):
+class FaultTolerance:
     """Served by the VRM. Each order starts a task; a repeated request_id returns the task that it started.
     FAILED_PRECONDITION: the state of the VM, or that of the hosts, does not allow it.
     """
@@ -280,7 +280,7 @@ class FaultTolerance(object):
             _registered_method=True)
 
 
-class StandbyStub(object):
+class StandbyStub:
     """Served by the host of a standby, on the migration plane: one call for as long as a pair lasts.
     """
 
@@ -297,7 +297,7 @@ class StandbyStub(object):
                 _registered_method=True)
 
 
-class StandbyServicer(object):
+class StandbyServicer:
     """Served by the host of a standby, on the migration plane: one call for as long as a pair lasts.
     """
 
@@ -323,7 +323,7 @@ def add_StandbyServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Standby(object):
+class Standby:
     """Served by the host of a standby, on the migration plane: one call for as long as a pair lasts.
     """
 
@@ -355,7 +355,7 @@ class Standby(object):
             _registered_method=True)
 
 
-class PairPeersStub(object):
+class PairPeersStub:
     """Served by hosts, on the management plane and on the migration plane: a standby suspects its primary
     after silence on both.
     """
@@ -373,7 +373,7 @@ class PairPeersStub(object):
                 _registered_method=True)
 
 
-class PairPeersServicer(object):
+class PairPeersServicer:
     """Served by hosts, on the management plane and on the migration plane: a standby suspects its primary
     after silence on both.
     """
@@ -400,7 +400,7 @@ def add_PairPeersServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class PairPeers(object):
+class PairPeers:
     """Served by hosts, on the management plane and on the migration plane: a standby suspects its primary
     after silence on both.
     """

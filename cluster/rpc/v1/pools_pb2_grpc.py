@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import pools_pb2 as cluster_dot_rpc_dot_v1_dot_pools__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class PoolsStub(object):
+class PoolsStub:
     """Service of the VRM.
     """
 
@@ -47,7 +47,7 @@ class PoolsStub(object):
                 _registered_method=True)
 
 
-class PoolsServicer(object):
+class PoolsServicer:
     """Service of the VRM.
     """
 
@@ -86,7 +86,7 @@ def add_PoolsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Pools(object):
+class Pools:
     """Service of the VRM.
     """
 
@@ -145,7 +145,7 @@ class Pools(object):
             _registered_method=True)
 
 
-class ArrayPoolsStub(object):
+class ArrayPoolsStub:
     """Service of the role that keeps the data of a pool, or of all local datastores, for the VRM.
     """
 
@@ -172,7 +172,7 @@ class ArrayPoolsStub(object):
                 _registered_method=True)
 
 
-class ArrayPoolsServicer(object):
+class ArrayPoolsServicer:
     """Service of the role that keeps the data of a pool, or of all local datastores, for the VRM.
     """
 
@@ -221,7 +221,7 @@ def add_ArrayPoolsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArrayPools(object):
+class ArrayPools:
     """Service of the role that keeps the data of a pool, or of all local datastores, for the VRM.
     """
 

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import power_pb2 as cluster_dot_rpc_dot_v1_dot_power__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class PowerStub(object):
+class PowerStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -51,7 +51,7 @@ class PowerStub(object):
                 _registered_method=True)
 
 
-class PowerServicer(object):
+class PowerServicer:
     """Missing associated documentation comment in .proto file."""
 
     def On(self, request, context):
@@ -98,7 +98,7 @@ def add_PowerServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Power(object):
+class Power:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod
@@ -183,7 +183,7 @@ class Power(object):
             _registered_method=True)
 
 
-class PowerLogStub(object):
+class PowerLogStub:
     """Record of power control, which the launcher keeps.
     """
 
@@ -210,7 +210,7 @@ class PowerLogStub(object):
                 _registered_method=True)
 
 
-class PowerLogServicer(object):
+class PowerLogServicer:
     """Record of power control, which the launcher keeps.
     """
 
@@ -261,7 +261,7 @@ def add_PowerLogServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class PowerLog(object):
+class PowerLog:
     """Record of power control, which the launcher keeps.
     """
 
@@ -347,7 +347,7 @@ class PowerLog(object):
             _registered_method=True)
 
 
-class RacksStub(object):
+class RacksStub:
     """Hosts that power control has, which the launcher serves.
     """
 
@@ -364,7 +364,7 @@ class RacksStub(object):
                 _registered_method=True)
 
 
-class RacksServicer(object):
+class RacksServicer:
     """Hosts that power control has, which the launcher serves.
     """
 
@@ -391,7 +391,7 @@ def add_RacksServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Racks(object):
+class Racks:
     """Hosts that power control has, which the launcher serves.
     """
 
@@ -423,7 +423,7 @@ class Racks(object):
             _registered_method=True)
 
 
-class WatchdogsStub(object):
+class WatchdogsStub:
     """Watchdogs of hosts in clusters with a quorum, which the launcher serves.
     """
 
@@ -445,7 +445,7 @@ class WatchdogsStub(object):
                 _registered_method=True)
 
 
-class WatchdogsServicer(object):
+class WatchdogsServicer:
     """Watchdogs of hosts in clusters with a quorum, which the launcher serves.
     """
 
@@ -483,7 +483,7 @@ def add_WatchdogsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Watchdogs(object):
+class Watchdogs:
     """Watchdogs of hosts in clusters with a quorum, which the launcher serves.
     """
 
@@ -542,7 +542,7 @@ class Watchdogs(object):
             _registered_method=True)
 
 
-class WithdrawalsStub(object):
+class WithdrawalsStub:
     """Hosts that have left their pools as planned. The launcher or the supervisor passes them on to
     all processes, which need them for the sides of a split.
     """
@@ -560,7 +560,7 @@ class WithdrawalsStub(object):
                 _registered_method=True)
 
 
-class WithdrawalsServicer(object):
+class WithdrawalsServicer:
     """Hosts that have left their pools as planned. The launcher or the supervisor passes them on to
     all processes, which need them for the sides of a split.
     """
@@ -587,7 +587,7 @@ def add_WithdrawalsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Withdrawals(object):
+class Withdrawals:
     """Hosts that have left their pools as planned. The launcher or the supervisor passes them on to
     all processes, which need them for the sides of a split.
     """

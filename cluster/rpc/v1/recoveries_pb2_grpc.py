@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import recoveries_pb2 as cluster_dot_rpc_dot_v1_dot_recoveries__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class RecoveriesStub(object):
+class RecoveriesStub:
     """Each VRM.
     """
 
@@ -47,7 +47,7 @@ class RecoveriesStub(object):
                 _registered_method=True)
 
 
-class RecoveriesServicer(object):
+class RecoveriesServicer:
     """Each VRM.
     """
 
@@ -86,7 +86,7 @@ def add_RecoveriesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Recoveries(object):
+class Recoveries:
     """Each VRM.
     """
 

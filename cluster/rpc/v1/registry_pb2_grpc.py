@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import registry_pb2 as cluster_dot_rpc_dot_v1_dot_registry__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class RegistryStub(object):
+class RegistryStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -46,7 +46,7 @@ class RegistryStub(object):
                 _registered_method=True)
 
 
-class RegistryServicer(object):
+class RegistryServicer:
     """Missing associated documentation comment in .proto file."""
 
     def Register(self, request, context):
@@ -84,7 +84,7 @@ def add_RegistryServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Registry(object):
+class Registry:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

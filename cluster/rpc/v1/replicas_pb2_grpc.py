@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import replicas_pb2 as cluster_dot_rpc_dot_v1_dot_replicas__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class ReplicaStub(object):
+class ReplicaStub:
     """A node while it is not active.
     """
 
@@ -52,7 +52,7 @@ class ReplicaStub(object):
                 _registered_method=True)
 
 
-class ReplicaServicer(object):
+class ReplicaServicer:
     """A node while it is not active.
     """
 
@@ -103,7 +103,7 @@ def add_ReplicaServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Replica(object):
+class Replica:
     """A node while it is not active.
     """
 
@@ -189,7 +189,7 @@ class Replica(object):
             _registered_method=True)
 
 
-class VrmNodeStub(object):
+class VrmNodeStub:
     """Each node, for operators.
     """
 
@@ -211,7 +211,7 @@ class VrmNodeStub(object):
                 _registered_method=True)
 
 
-class VrmNodeServicer(object):
+class VrmNodeServicer:
     """Each node, for operators.
     """
 
@@ -249,7 +249,7 @@ def add_VrmNodeServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class VrmNode(object):
+class VrmNode:
     """Each node, for operators.
     """
 
@@ -308,7 +308,7 @@ class VrmNode(object):
             _registered_method=True)
 
 
-class WitnessStub(object):
+class WitnessStub:
     """Keeps a record of the present term of each pair.
     """
 
@@ -330,7 +330,7 @@ class WitnessStub(object):
                 _registered_method=True)
 
 
-class WitnessServicer(object):
+class WitnessServicer:
     """Keeps a record of the present term of each pair.
     """
 
@@ -368,7 +368,7 @@ def add_WitnessServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Witness(object):
+class Witness:
     """Keeps a record of the present term of each pair.
     """
 

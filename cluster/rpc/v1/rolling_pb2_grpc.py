@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import rolling_pb2 as cluster_dot_rpc_dot_v1_dot_rolling__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class RollingMaintenanceStub(object):
+class RollingMaintenanceStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -52,7 +52,7 @@ class RollingMaintenanceStub(object):
                 _registered_method=True)
 
 
-class RollingMaintenanceServicer(object):
+class RollingMaintenanceServicer:
     """Missing associated documentation comment in .proto file."""
 
     def RollHosts(self, request, context):
@@ -101,7 +101,7 @@ def add_RollingMaintenanceServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class RollingMaintenance(object):
+class RollingMaintenance:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import service_pb2 as cluster_dot_rpc_dot_v1_dot_service__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class GuestStub(object):
+class GuestStub:
     """Served by the agent of the VM's host. UNAVAILABLE: the host does not have the VM, or must not
     answer for it now. NOT_FOUND: there is no such VM here.
     """
@@ -53,7 +53,7 @@ class GuestStub(object):
                 _registered_method=True)
 
 
-class GuestServicer(object):
+class GuestServicer:
     """Served by the agent of the VM's host. UNAVAILABLE: the host does not have the VM, or must not
     answer for it now. NOT_FOUND: there is no such VM here.
     """
@@ -103,7 +103,7 @@ def add_GuestServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Guest(object):
+class Guest:
     """Served by the agent of the VM's host. UNAVAILABLE: the host does not have the VM, or must not
     answer for it now. NOT_FOUND: there is no such VM here.
     """
@@ -190,7 +190,7 @@ class Guest(object):
             _registered_method=True)
 
 
-class GatewayStub(object):
+class GatewayStub:
     """The same for clients, by a VM's name or identity, on whichever host it is.
     """
 
@@ -237,7 +237,7 @@ class GatewayStub(object):
                 _registered_method=True)
 
 
-class GatewayServicer(object):
+class GatewayServicer:
     """The same for clients, by a VM's name or identity, on whichever host it is.
     """
 
@@ -334,7 +334,7 @@ def add_GatewayServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Gateway(object):
+class Gateway:
     """The same for clients, by a VM's name or identity, on whichever host it is.
     """
 

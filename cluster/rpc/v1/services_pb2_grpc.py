@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import services_pb2 as cluster_dot_rpc_dot_v1_dot_services__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class ServicesStub(object):
+class ServicesStub:
     """Served by the VRM for operators.
     """
 
@@ -47,7 +47,7 @@ class ServicesStub(object):
                 _registered_method=True)
 
 
-class ServicesServicer(object):
+class ServicesServicer:
     """Served by the VRM for operators.
     """
 
@@ -85,7 +85,7 @@ def add_ServicesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Services(object):
+class Services:
     """Served by the VRM for operators.
     """
 
@@ -144,7 +144,7 @@ class Services(object):
             _registered_method=True)
 
 
-class ServiceReportsStub(object):
+class ServiceReportsStub:
     """Served by the VRM for the gateway, which reports at every heartbeat interval if the file has
     services.
     """
@@ -167,7 +167,7 @@ class ServiceReportsStub(object):
                 _registered_method=True)
 
 
-class ServiceReportsServicer(object):
+class ServiceReportsServicer:
     """Served by the VRM for the gateway, which reports at every heartbeat interval if the file has
     services.
     """
@@ -206,7 +206,7 @@ def add_ServiceReportsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ServiceReports(object):
+class ServiceReports:
     """Served by the VRM for the gateway, which reports at every heartbeat interval if the file has
     services.
     """
@@ -266,7 +266,7 @@ class ServiceReports(object):
             _registered_method=True)
 
 
-class ServiceMeasurementsStub(object):
+class ServiceMeasurementsStub:
     """Served by the gateway, which measures the services, for experiments and the console.
     """
 
@@ -283,7 +283,7 @@ class ServiceMeasurementsStub(object):
                 _registered_method=True)
 
 
-class ServiceMeasurementsServicer(object):
+class ServiceMeasurementsServicer:
     """Served by the gateway, which measures the services, for experiments and the console.
     """
 
@@ -309,7 +309,7 @@ def add_ServiceMeasurementsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ServiceMeasurements(object):
+class ServiceMeasurements:
     """Served by the gateway, which measures the services, for experiments and the console.
     """
 

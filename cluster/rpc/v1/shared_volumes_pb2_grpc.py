@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import shared_volumes_pb2 as cluster_dot_rpc_dot_v1_dot_shared__volumes__pb2
 from cluster.rpc.v1 import volumes_pb2 as cluster_dot_rpc_dot_v1_dot_volumes__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class ArraySharedVolumesStub(object):
+class ArraySharedVolumesStub:
     """Served by arrays on the storage plane.
     Calls of guests, which queue behind earlier operations of their VM.
     """
@@ -64,7 +64,7 @@ class ArraySharedVolumesStub(object):
                 _registered_method=True)
 
 
-class ArraySharedVolumesServicer(object):
+class ArraySharedVolumesServicer:
     """Served by arrays on the storage plane.
     Calls of guests, which queue behind earlier operations of their VM.
     """
@@ -143,7 +143,7 @@ def add_ArraySharedVolumesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArraySharedVolumes(object):
+class ArraySharedVolumes:
     """Served by arrays on the storage plane.
     Calls of guests, which queue behind earlier operations of their VM.
     """
@@ -284,7 +284,7 @@ class ArraySharedVolumes(object):
             _registered_method=True)
 
 
-class HostReservationsStub(object):
+class HostReservationsStub:
     """Served by hosts.
     """
 
@@ -301,7 +301,7 @@ class HostReservationsStub(object):
                 _registered_method=True)
 
 
-class HostReservationsServicer(object):
+class HostReservationsServicer:
     """Served by hosts.
     """
 
@@ -328,7 +328,7 @@ def add_HostReservationsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class HostReservations(object):
+class HostReservations:
     """Served by hosts.
     """
 
@@ -360,7 +360,7 @@ class HostReservations(object):
             _registered_method=True)
 
 
-class ReservationsStub(object):
+class ReservationsStub:
     """Served by the VRM.
     """
 
@@ -382,7 +382,7 @@ class ReservationsStub(object):
                 _registered_method=True)
 
 
-class ReservationsServicer(object):
+class ReservationsServicer:
     """Served by the VRM.
     """
 
@@ -420,7 +420,7 @@ def add_ReservationsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Reservations(object):
+class Reservations:
     """Served by the VRM.
     """
 

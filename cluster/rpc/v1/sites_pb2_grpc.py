@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import sites_pb2 as cluster_dot_rpc_dot_v1_dot_sites__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class SitesStub(object):
+class SitesStub:
     """Each VRM, for operators. A repeated request_id returns the task that it started.
     """
 
@@ -78,7 +78,7 @@ class SitesStub(object):
                 _registered_method=True)
 
 
-class SitesServicer(object):
+class SitesServicer:
     """Each VRM, for operators. A repeated request_id returns the task that it started.
     """
 
@@ -188,7 +188,7 @@ def add_SitesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Sites(object):
+class Sites:
     """Each VRM, for operators. A repeated request_id returns the task that it started.
     """
 
@@ -409,7 +409,7 @@ class Sites(object):
             _registered_method=True)
 
 
-class SitePeerStub(object):
+class SitePeerStub:
     """Each VRM, for that of the other site.
     """
 
@@ -436,7 +436,7 @@ class SitePeerStub(object):
                 _registered_method=True)
 
 
-class SitePeerServicer(object):
+class SitePeerServicer:
     """Each VRM, for that of the other site.
     """
 
@@ -487,7 +487,7 @@ def add_SitePeerServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class SitePeer(object):
+class SitePeer:
     """Each VRM, for that of the other site.
     """
 

@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import snapshots_pb2 as cluster_dot_rpc_dot_v1_dot_snapshots__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class VmSnapshotsStub(object):
+class VmSnapshotsStub:
     """Served by the VRM. Each order starts a task; a repeated request_id returns the task that it started.
     FAILED_PRECONDITION: the state of the VM or of the snapshot does not allow it.
     """
@@ -64,7 +64,7 @@ class VmSnapshotsStub(object):
                 _registered_method=True)
 
 
-class VmSnapshotsServicer(object):
+class VmSnapshotsServicer:
     """Served by the VRM. Each order starts a task; a repeated request_id returns the task that it started.
     FAILED_PRECONDITION: the state of the VM or of the snapshot does not allow it.
     """
@@ -139,7 +139,7 @@ def add_VmSnapshotsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class VmSnapshots(object):
+class VmSnapshots:
     """Served by the VRM. Each order starts a task; a repeated request_id returns the task that it started.
     FAILED_PRECONDITION: the state of the VM or of the snapshot does not allow it.
     """
@@ -280,7 +280,7 @@ class VmSnapshots(object):
             _registered_method=True)
 
 
-class HostSnapshotsStub(object):
+class HostSnapshotsStub:
     """Served by hosts.
     """
 
@@ -307,7 +307,7 @@ class HostSnapshotsStub(object):
                 _registered_method=True)
 
 
-class HostSnapshotsServicer(object):
+class HostSnapshotsServicer:
     """Served by hosts.
     """
 
@@ -360,7 +360,7 @@ def add_HostSnapshotsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class HostSnapshots(object):
+class HostSnapshots:
     """Served by hosts.
     """
 

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import storage_pb2 as cluster_dot_rpc_dot_v1_dot_storage__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class StorageArrayStub(object):
+class StorageArrayStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -101,7 +101,7 @@ class StorageArrayStub(object):
                 _registered_method=True)
 
 
-class StorageArrayServicer(object):
+class StorageArrayServicer:
     """Missing associated documentation comment in .proto file."""
 
     def CreateVolumes(self, request, context):
@@ -269,7 +269,7 @@ def add_StorageArrayServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class StorageArray(object):
+class StorageArray:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

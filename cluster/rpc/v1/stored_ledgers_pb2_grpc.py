@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import stored_ledgers_pb2 as cluster_dot_rpc_dot_v1_dot_stored__ledgers__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class StoredLedgersStub(object):
+class StoredLedgersStub:
     """Served by arrays on the storage plane, for the gateway.
     """
 
@@ -42,7 +42,7 @@ class StoredLedgersStub(object):
                 _registered_method=True)
 
 
-class StoredLedgersServicer(object):
+class StoredLedgersServicer:
     """Served by arrays on the storage plane, for the gateway.
     """
 
@@ -69,7 +69,7 @@ def add_StoredLedgersServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class StoredLedgers(object):
+class StoredLedgers:
     """Served by arrays on the storage plane, for the gateway.
     """
 

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import swap_files_pb2 as cluster_dot_rpc_dot_v1_dot_swap__files__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class ArraySwapFilesStub(object):
+class ArraySwapFilesStub:
     """Served by arrays on the storage plane, for the VRM.
     """
 
@@ -42,7 +42,7 @@ class ArraySwapFilesStub(object):
                 _registered_method=True)
 
 
-class ArraySwapFilesServicer(object):
+class ArraySwapFilesServicer:
     """Served by arrays on the storage plane, for the VRM.
     """
 
@@ -70,7 +70,7 @@ def add_ArraySwapFilesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArraySwapFiles(object):
+class ArraySwapFiles:
     """Served by arrays on the storage plane, for the VRM.
     """
 

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import time_pb2 as cluster_dot_rpc_dot_v1_dot_time__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class TimeStub(object):
+class TimeStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -61,7 +61,7 @@ class TimeStub(object):
                 _registered_method=True)
 
 
-class TimeServicer(object):
+class TimeServicer:
     """Missing associated documentation comment in .proto file."""
 
     def GetTime(self, request, context):
@@ -134,7 +134,7 @@ def add_TimeServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Time(object):
+class Time:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod
@@ -273,7 +273,7 @@ class Time(object):
             _registered_method=True)
 
 
-class DelaysStub(object):
+class DelaysStub:
     """Delays of the event loop of a process, where time follows the wall clock. Each process serves it.
     """
 
@@ -290,7 +290,7 @@ class DelaysStub(object):
                 _registered_method=True)
 
 
-class DelaysServicer(object):
+class DelaysServicer:
     """Delays of the event loop of a process, where time follows the wall clock. Each process serves it.
     """
 
@@ -316,7 +316,7 @@ def add_DelaysServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Delays(object):
+class Delays:
     """Delays of the event loop of a process, where time follows the wall clock. Each process serves it.
     """
 

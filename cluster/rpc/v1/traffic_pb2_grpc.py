@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import traffic_pb2 as cluster_dot_rpc_dot_v1_dot_traffic__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class TrafficStub(object):
+class TrafficStub:
     """Served by the VRM for operators. FAILED_PRECONDITION: the datacenter file has no `traffic`.
     """
 
@@ -42,7 +42,7 @@ class TrafficStub(object):
                 _registered_method=True)
 
 
-class TrafficServicer(object):
+class TrafficServicer:
     """Served by the VRM for operators. FAILED_PRECONDITION: the datacenter file has no `traffic`.
     """
 
@@ -69,7 +69,7 @@ def add_TrafficServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Traffic(object):
+class Traffic:
     """Served by the VRM for operators. FAILED_PRECONDITION: the datacenter file has no `traffic`.
     """
 
@@ -101,7 +101,7 @@ class Traffic(object):
             _registered_method=True)
 
 
-class PeersStub(object):
+class PeersStub:
     """Served by the VRM for hosts.
     """
 
@@ -118,7 +118,7 @@ class PeersStub(object):
                 _registered_method=True)
 
 
-class PeersServicer(object):
+class PeersServicer:
     """Served by the VRM for hosts.
     """
 
@@ -144,7 +144,7 @@ def add_PeersServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Peers(object):
+class Peers:
     """Served by the VRM for hosts.
     """
 
@@ -176,7 +176,7 @@ class Peers(object):
             _registered_method=True)
 
 
-class TrafficReportsStub(object):
+class TrafficReportsStub:
     """Served by the VRM for hosts.
     """
 
@@ -193,7 +193,7 @@ class TrafficReportsStub(object):
                 _registered_method=True)
 
 
-class TrafficReportsServicer(object):
+class TrafficReportsServicer:
     """Served by the VRM for hosts.
     """
 
@@ -219,7 +219,7 @@ def add_TrafficReportsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class TrafficReports(object):
+class TrafficReports:
     """Served by the VRM for hosts.
     """
 
@@ -251,7 +251,7 @@ class TrafficReports(object):
             _registered_method=True)
 
 
-class HostTrafficStub(object):
+class HostTrafficStub:
     """Served by each process of hosts for others, on the service plane.
     """
 
@@ -283,7 +283,7 @@ class HostTrafficStub(object):
                 _registered_method=True)
 
 
-class HostTrafficServicer(object):
+class HostTrafficServicer:
     """Served by each process of hosts for others, on the service plane.
     """
 
@@ -346,7 +346,7 @@ def add_HostTrafficServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class HostTraffic(object):
+class HostTraffic:
     """Served by each process of hosts for others, on the service plane.
     """
 

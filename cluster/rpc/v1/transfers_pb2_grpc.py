@@ -7,7 +7,7 @@ from cluster.rpc.v1 import storage_pb2 as cluster_dot_rpc_dot_v1_dot_storage__pb
 from cluster.rpc.v1 import transfers_pb2 as cluster_dot_rpc_dot_v1_dot_transfers__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -27,7 +27,7 @@ if _version_not_supported:
     )
 
 
-class VmTransfersStub(object):
+class VmTransfersStub:
     """Served by the VRM. Each call is a task, which ends with it: a caller that leaves early ends an export,
     and undoes an import.
     """
@@ -50,7 +50,7 @@ class VmTransfersStub(object):
                 _registered_method=True)
 
 
-class VmTransfersServicer(object):
+class VmTransfersServicer:
     """Served by the VRM. Each call is a task, which ends with it: a caller that leaves early ends an export,
     and undoes an import.
     """
@@ -92,7 +92,7 @@ def add_VmTransfersServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class VmTransfers(object):
+class VmTransfers:
     """Served by the VRM. Each call is a task, which ends with it: a caller that leaves early ends an export,
     and undoes an import.
     """
@@ -152,7 +152,7 @@ class VmTransfers(object):
             _registered_method=True)
 
 
-class VolumeContentsStub(object):
+class VolumeContentsStub:
     """Served by arrays on the storage plane.
     """
 
@@ -179,7 +179,7 @@ class VolumeContentsStub(object):
                 _registered_method=True)
 
 
-class VolumeContentsServicer(object):
+class VolumeContentsServicer:
     """Served by arrays on the storage plane.
     """
 
@@ -230,7 +230,7 @@ def add_VolumeContentsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class VolumeContents(object):
+class VolumeContents:
     """Served by arrays on the storage plane.
     """
 

@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import agent_pb2 as cluster_dot_rpc_dot_v1_dot_agent__pb2
 from cluster.rpc.v1 import volume_audit_pb2 as cluster_dot_rpc_dot_v1_dot_volume__audit__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class VolumeAuditStub(object):
+class VolumeAuditStub:
     """Served by the VRM.
     """
 
@@ -43,7 +43,7 @@ class VolumeAuditStub(object):
                 _registered_method=True)
 
 
-class VolumeAuditServicer(object):
+class VolumeAuditServicer:
     """Served by the VRM.
     """
 
@@ -70,7 +70,7 @@ def add_VolumeAuditServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class VolumeAudit(object):
+class VolumeAudit:
     """Served by the VRM.
     """
 
@@ -102,7 +102,7 @@ class VolumeAudit(object):
             _registered_method=True)
 
 
-class HostVolumesStub(object):
+class HostVolumesStub:
     """Served by hosts, for the VRM.
     """
 
@@ -124,7 +124,7 @@ class HostVolumesStub(object):
                 _registered_method=True)
 
 
-class HostVolumesServicer(object):
+class HostVolumesServicer:
     """Served by hosts, for the VRM.
     """
 
@@ -162,7 +162,7 @@ def add_HostVolumesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class HostVolumes(object):
+class HostVolumes:
     """Served by hosts, for the VRM.
     """
 
@@ -221,7 +221,7 @@ class HostVolumes(object):
             _registered_method=True)
 
 
-class ArrayAuditStub(object):
+class ArrayAuditStub:
     """Served by arrays on the storage plane.
     """
 
@@ -238,7 +238,7 @@ class ArrayAuditStub(object):
                 _registered_method=True)
 
 
-class ArrayAuditServicer(object):
+class ArrayAuditServicer:
     """Served by arrays on the storage plane.
     """
 
@@ -264,7 +264,7 @@ def add_ArrayAuditServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArrayAudit(object):
+class ArrayAudit:
     """Served by arrays on the storage plane.
     """
 

@@ -7,7 +7,7 @@ from cluster.rpc.v1 import storage_pb2 as cluster_dot_rpc_dot_v1_dot_storage__pb
 from cluster.rpc.v1 import volume_moves_pb2 as cluster_dot_rpc_dot_v1_dot_volume__moves__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -27,7 +27,7 @@ if _version_not_supported:
     )
 
 
-class ArrayMovesStub(object):
+class ArrayMovesStub:
     """Served by arrays on the storage plane, for the host of a VM whose volume moves.
     """
 
@@ -59,7 +59,7 @@ class ArrayMovesStub(object):
                 _registered_method=True)
 
 
-class ArrayMovesServicer(object):
+class ArrayMovesServicer:
     """Served by arrays on the storage plane, for the host of a VM whose volume moves.
     """
 
@@ -124,7 +124,7 @@ def add_ArrayMovesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArrayMoves(object):
+class ArrayMoves:
     """Served by arrays on the storage plane, for the host of a VM whose volume moves.
     """
 
@@ -237,7 +237,7 @@ class ArrayMoves(object):
             _registered_method=True)
 
 
-class HostMovesStub(object):
+class HostMovesStub:
     """Served by hosts. FollowImageOrder and CancelImageOrder apply to the order.
     """
 
@@ -254,7 +254,7 @@ class HostMovesStub(object):
                 _registered_method=True)
 
 
-class HostMovesServicer(object):
+class HostMovesServicer:
     """Served by hosts. FollowImageOrder and CancelImageOrder apply to the order.
     """
 
@@ -280,7 +280,7 @@ def add_HostMovesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class HostMoves(object):
+class HostMoves:
     """Served by hosts. FollowImageOrder and CancelImageOrder apply to the order.
     """
 
@@ -312,7 +312,7 @@ class HostMoves(object):
             _registered_method=True)
 
 
-class EvacuationsStub(object):
+class EvacuationsStub:
     """Served by the VRM.
     """
 
@@ -329,7 +329,7 @@ class EvacuationsStub(object):
                 _registered_method=True)
 
 
-class EvacuationsServicer(object):
+class EvacuationsServicer:
     """Served by the VRM.
     """
 
@@ -356,7 +356,7 @@ def add_EvacuationsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Evacuations(object):
+class Evacuations:
     """Served by the VRM.
     """
 

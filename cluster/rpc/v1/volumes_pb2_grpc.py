@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import volumes_pb2 as cluster_dot_rpc_dot_v1_dot_volumes__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class ArrayVolumesStub(object):
+class ArrayVolumesStub:
     """Served by arrays on the storage plane. All requests can be repeated.
     """
 
@@ -118,7 +118,7 @@ class ArrayVolumesStub(object):
                 _registered_method=True)
 
 
-class ArrayVolumesServicer(object):
+class ArrayVolumesServicer:
     """Served by arrays on the storage plane. All requests can be repeated.
     """
 
@@ -331,7 +331,7 @@ def add_ArrayVolumesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ArrayVolumes(object):
+class ArrayVolumes:
     """Served by arrays on the storage plane. All requests can be repeated.
     """
 
@@ -768,7 +768,7 @@ class ArrayVolumes(object):
             _registered_method=True)
 
 
-class VolumesStub(object):
+class VolumesStub:
     """Served by the VRM. Orders start tasks; a repeated request_id returns the task that it started.
     Volumes are known by their identity or name, VMs as well.
     """
@@ -861,7 +861,7 @@ class VolumesStub(object):
                 _registered_method=True)
 
 
-class VolumesServicer(object):
+class VolumesServicer:
     """Served by the VRM. Orders start tasks; a repeated request_id returns the task that it started.
     Volumes are known by their identity or name, VMs as well.
     """
@@ -1061,7 +1061,7 @@ def add_VolumesServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Volumes(object):
+class Volumes:
     """Served by the VRM. Orders start tasks; a repeated request_id returns the task that it started.
     Volumes are known by their identity or name, VMs as well.
     """

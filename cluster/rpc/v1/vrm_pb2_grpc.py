@@ -6,7 +6,7 @@ import warnings
 from cluster.rpc.v1 import agent_pb2 as cluster_dot_rpc_dot_v1_dot_agent__pb2
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -26,7 +26,7 @@ if _version_not_supported:
     )
 
 
-class VrmStub(object):
+class VrmStub:
     """Missing associated documentation comment in .proto file."""
 
     def __init__(self, channel):
@@ -217,7 +217,7 @@ class VrmStub(object):
                 _registered_method=True)
 
 
-class VrmServicer(object):
+class VrmServicer:
     """Missing associated documentation comment in .proto file."""
 
     def GetStatus(self, request, context):
@@ -645,7 +645,7 @@ def add_VrmServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Vrm(object):
+class Vrm:
     """Missing associated documentation comment in .proto file."""
 
     @staticmethod

@@ -5,7 +5,7 @@ import warnings
 
 from cluster.rpc.v1 import waits_pb2 as cluster_dot_rpc_dot_v1_dot_waits__pb2
 
-GRPC_GENERATED_VERSION = '1.80.0'
+GRPC_GENERATED_VERSION = '1.86.1'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class WaitsStub(object):
+class WaitsStub:
     """Served by the VRM for operators.
     """
 
@@ -42,7 +42,7 @@ class WaitsStub(object):
                 _registered_method=True)
 
 
-class WaitsServicer(object):
+class WaitsServicer:
     """Served by the VRM for operators.
     """
 
@@ -68,7 +68,7 @@ def add_WaitsServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class Waits(object):
+class Waits:
     """Served by the VRM for operators.
     """
 
