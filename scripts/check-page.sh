@@ -3,7 +3,7 @@
 # they are, so TypeScript is needed here only. Without Node.js, this check is left out.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-version=5.9.3
+version=7.1.2
 compiler=.venv/typescript/node_modules/typescript/bin/tsc
 if ! command -v node >/dev/null || ! command -v npm >/dev/null; then
     echo "types of the console's page: not checked, since Node.js is not installed"
