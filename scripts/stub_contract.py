@@ -11,7 +11,7 @@ class WithoutStubs(Contract):
 
     source_modules = fields.SetField(subfield=fields.ModuleField())
 
-    def check(self, graph: ImportGraph, verbose: bool) -> ContractCheck:
+    def check(self, graph: ImportGraph, verbose: bool, **_: object) -> ContractCheck:
         sources = [each.name for each in self.source_modules]  # type: ignore[attr-defined]
         found = sorted(
             f"{module} -> {imported}"

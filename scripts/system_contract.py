@@ -13,7 +13,7 @@ class SystemModules(Contract):
 
     modules = fields.SetField(subfield=fields.StringField())
 
-    def check(self, graph: ImportGraph, verbose: bool) -> ContractCheck:
+    def check(self, graph: ImportGraph, verbose: bool, **_: object) -> ContractCheck:
         allowed = [LAYER, *linux_only()]
         found = sorted(
             f"{importer} -> {module}; call a function of {LAYER}"

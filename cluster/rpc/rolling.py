@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import Any
 
 from cluster.rpc.v1 import rolling_pb2 as pb
 from fusion.units import format_count, format_duration
@@ -41,10 +42,11 @@ def highest(figures: Sequence[float | None]) -> float:
 
 def total(turns: Sequence[pb.HostTurn]) -> pb.HostTurn:
     """Return the figures of all ``turns`` together."""
+    sums: dict[str, Any] = {name: sum(getattr(turn, name) for turn in turns) for name in _SUMS}
     return pb.HostTurn(
         longest_pause_s=highest([turn.longest_pause_s for turn in turns]),
         throttle_share=highest([turn.throttle_share for turn in turns]),
-        **{name: sum(getattr(turn, name) for turn in turns) for name in _SUMS},
+        **sums,
     )
 
 
