@@ -1,20 +1,20 @@
 """Array types of the model, and fast forms of some NumPy functions for short arrays."""
 
 from collections.abc import Sequence
-from typing import Any, TypeAlias, TypeVar
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-Floats: TypeAlias = NDArray[np.float64]
-Ints: TypeAlias = NDArray[np.int64]
-Codes: TypeAlias = NDArray[np.int8]
-Bools: TypeAlias = NDArray[np.bool_]
-
-_Scalar = TypeVar("_Scalar", bound=np.generic)
+type Floats = NDArray[np.float64]
+type Ints = NDArray[np.int64]
+type Codes = NDArray[np.int8]
+type Bools = NDArray[np.bool_]
 
 
-def grown(column: NDArray[_Scalar], rows: int, value: float = 0) -> NDArray[_Scalar]:
+def grown[Scalar: np.generic](
+    column: NDArray[Scalar], rows: int, value: float = 0
+) -> NDArray[Scalar]:
     """Return a copy of ``column`` with ``rows`` rows; the added ones have ``value``."""
     larger = np.zeros((rows, *column.shape[1:]), dtype=column.dtype)
     larger[: len(column)] = column
@@ -23,7 +23,7 @@ def grown(column: NDArray[_Scalar], rows: int, value: float = 0) -> NDArray[_Sca
     return larger
 
 
-def joined(columns: Sequence[NDArray[_Scalar]]) -> NDArray[_Scalar]:
+def joined[Scalar: np.generic](columns: Sequence[NDArray[Scalar]]) -> NDArray[Scalar]:
     """Return the concatenation of columns of one type, in a third of the time of
     ``np.concatenate``.
 

@@ -16,5 +16,5 @@ def whole(action: Any, count: int) -> list[int] | None:
         return usual
     try:
         return numbers(action, count)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         return None

@@ -7,7 +7,7 @@ import os
 import warnings
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import gymnasium
 import numpy as np
@@ -26,7 +26,7 @@ from fusion.studies.result import Result
 from fusion.studies.state import Decisions, Plan, State
 
 #: Observation, reward, terminated, truncated, and information.
-Step: TypeAlias = tuple[Any, float, bool, bool, dict[str, Any]]
+type Step = tuple[Any, float, bool, bool, dict[str, Any]]
 
 #: Repeats from which episodes without a seed are drawn.
 REPEATS = 1 << 31

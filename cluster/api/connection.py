@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import AbstractAsyncContextManager
 from functools import cached_property
 from itertools import count
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import grpc
 
@@ -36,9 +36,6 @@ CALL_TIMEOUT_S = 10.0
 
 #: Time for which a stream waits for a VRM that stopped answering.
 STREAM_PATIENCE_S = 15.0
-
-
-Result = TypeVar("Result")
 
 
 class Connection:
@@ -155,7 +152,7 @@ class Connection:
             except grpc.aio.AioRpcError as failure:
                 await self._wait_after(failure)
 
-    async def call(
+    async def call[Result](
         self, method: Callable[..., Awaitable[Result]], request: Any, limit_s: float = 0.0
     ) -> Result:
         """Call ``method``, and retry once if the connection broke; request ids prevent repeats."""
@@ -232,7 +229,7 @@ class SiteDirectory(ABC):
         """Have the clients of the ``lost`` site go on at ``site``, if their gateway has ended."""
 
 
-def only(found: Sequence[Result], what: str, name: str) -> Result:
+def only[Result](found: Sequence[Result], what: str, name: str) -> Result:
     """Return the only element of ``found``. Raises ``NotFound`` where it is empty."""
     if not found:
         raise NotFound(f"there is no {what} {name}")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -17,8 +17,6 @@ if TYPE_CHECKING:
     from fusion.availability.guest_record.record import GuestRecord
     from fusion.base.time_status import TimeStatus
     from fusion.spec import PresentDatacenter
-
-T = TypeVar("T")
 
 
 class Deployment(ABC):
@@ -75,7 +73,9 @@ class Deployment(ABC):
         """Return a sentence with a remedy if time is paused or slow, and else nothing."""
 
     @abstractmethod
-    async def ask_gateways(self, question: Callable[[grpc.aio.Channel], Awaitable[T]]) -> list[T]:
+    async def ask_gateways[T](
+        self, question: Callable[[grpc.aio.Channel], Awaitable[T]]
+    ) -> list[T]:
         """Return the answers of its gateway, and of one that has come from a lost site.
 
         Raises ``Unreachable`` where ``question`` raises ``TimeoutError``.

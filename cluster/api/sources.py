@@ -8,7 +8,7 @@ import warnings
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from cluster.api import values
 from cluster.runtime.embedding import embedded
@@ -22,10 +22,10 @@ __all__ = ["Publish", "Source"]
 
 #: A path, the name of a packaged scenario, a dictionary with datacenter file keys, or the folder of
 #: a saved state.
-Source: TypeAlias = str | os.PathLike[str] | Mapping[str, object]
+Source = str | os.PathLike[str] | Mapping[str, object]
 #: Loopback ports to forward to VMs, as ``"5432=db-1:5432"`` or ``{5432: "db-1:5432"}``; 0 picks any
 #: free port.
-Publish: TypeAlias = str | Sequence[str] | Mapping[int, str]
+Publish = str | Sequence[str] | Mapping[int, str]
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,6 @@ from datetime import timedelta
 from enum import StrEnum
 from numbers import Integral, Real
 from pathlib import Path
-from typing import TypeAlias, TypeVar
 
 from fusion.base.valid_names import composed
 from fusion.errors import InvalidInput
@@ -20,15 +19,13 @@ from fusion.units import parse_byte_rate, parse_duration, parse_frequency, parse
 
 __all__ = ["Duration", "Frequency", "Size"]
 
-T = TypeVar("T")
-Word = TypeVar("Word", bound=StrEnum)
 
 #: Emulated seconds, or a string such as ``"5m"``.
-Duration: TypeAlias = float | str | timedelta
+Duration = float | str | timedelta
 #: Bytes, or a string such as ``"4GiB"``.
-Size: TypeAlias = int | str
+Size = int | str
 #: MHz, or a string such as ``"2.6GHz"``.
-Frequency: TypeAlias = float | str
+Frequency = float | str
 
 
 def duration(value: Duration, place: str) -> float:
@@ -103,7 +100,7 @@ def switch(value: object, place: str) -> bool:
     return value
 
 
-def word(kind: type[Word], value: object, place: str) -> Word:
+def word[Word: StrEnum](kind: type[Word], value: object, place: str) -> Word:
     """Return the member of ``kind`` that ``value`` names."""
     for member in kind:
         if isinstance(value, str) and member == value.lower():
@@ -111,7 +108,7 @@ def word(kind: type[Word], value: object, place: str) -> Word:
     raise InvalidInput(f"{place}: {value!r} is not one of {', '.join(kind)}")
 
 
-def parsed(parse: Callable[[object], T], value: object, place: str) -> T:
+def parsed[T](parse: Callable[[object], T], value: object, place: str) -> T:
     """Return the result of a parser of ``fusion.units``."""
     if isinstance(value, Real) and not isinstance(value, int | float):  # a number of numpy
         value = int(value) if isinstance(value, Integral) else float(value)

@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator, Mapping
 from datetime import datetime
 from enum import Enum
 from functools import cache
-from typing import Any, TypeVar, Union, cast, get_args, get_origin, get_type_hints
+from typing import Any, Union, cast, get_args, get_origin, get_type_hints
 
 from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
@@ -31,8 +31,6 @@ from fusion.hosts.gpus.spec import HostGpus
 from fusion.networks.switching.config import NetworkConfig
 from fusion.programs.spec import Programs
 from fusion.spec import ClusterSpec, Datacenter
-
-T = TypeVar("T")
 
 #: Version of files with a datacenter. It rises when a field changes its meaning; new fields have
 #: defaults instead. Files of versions before the first have none.
@@ -88,7 +86,7 @@ def record_to_json(record: object) -> Any:
     return _write(record, type(record))
 
 
-def record_from_json(kind: type[T], tree: object, place: str) -> T:
+def record_from_json[T](kind: type[T], tree: object, place: str) -> T:
     """Return the dataclass of ``record_to_json``. Raises ``InvalidInput`` with ``place``."""
     try:
         found: T = _reader(cast(Any, kind))(tree)
@@ -208,7 +206,7 @@ def _reader_of(kind: Any) -> _Reader:
             return value
         try:
             return convert(value)
-        except (TypeError, ValueError, binascii.Error):
+        except TypeError, ValueError, binascii.Error:
             raise _Mistake(f": {str(value)[:40]!r} is not a valid value") from None
 
     return read

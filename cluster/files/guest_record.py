@@ -49,7 +49,7 @@ def record_from_text(text: str, until_s: float) -> GuestRecord:
     """
     try:
         return _record_of(json.loads(text))
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         record = GuestRecord()
         record.add(RecordGap(-math.inf, until_s, "the saved state doesn't have a guest record"))
         return record

@@ -269,7 +269,7 @@ class Machine:
     def _receive(self) -> None:
         try:
             message: FromMachine = json.loads(self._channel.recv(MOST_BYTES))
-        except (OSError, ValueError):
+        except OSError, ValueError:
             self.kill()
             return
         if "ended" in message:

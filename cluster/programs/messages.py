@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any, Literal, NotRequired, TypeAlias, TypedDict
+from typing import Any, Literal, NotRequired, TypedDict
 
 #: The fields of a dataclass of the model.
-Fields: TypeAlias = dict[str, Any]
+type Fields = dict[str, Any]
 
 # With the process of a host
 
@@ -139,7 +139,7 @@ class PlainOrder(TypedDict):
     kind: Literal["pause", "continue", "measure-disk", "is-executing", "nothing"]
 
 
-ToMachine: TypeAlias = MachineSettings | SpawnOrder | SignalOrder | WriteResult | PlainOrder
+type ToMachine = MachineSettings | SpawnOrder | SignalOrder | WriteResult | PlainOrder
 
 
 class FromMachine(TypedDict, total=False):

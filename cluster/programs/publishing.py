@@ -44,7 +44,7 @@ async def forward(
             async with asyncio.TaskGroup() as tasks:
                 tasks.create_task(_copy(reader, inner_writer))
                 tasks.create_task(_copy(inner_reader, writer))
-        except* (OSError, FusionError):
+        except* OSError, FusionError:
             for each in writers:
                 _reset(each)
         finally:

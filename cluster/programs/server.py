@@ -75,7 +75,7 @@ class Request:
                 self._inbox.put_nowait(json.loads(line))
         except BlockingIOError:
             return
-        except (OSError, ValueError):
+        except OSError, ValueError:
             data = b""
         if not data:
             self._end()

@@ -189,5 +189,5 @@ def _state_of(pid: int) -> str:
     """Return the letter for the state of a process; see proc(5)."""
     try:
         return chr(Path(f"/proc/{pid}/stat").read_bytes().rpartition(b") ")[2][0])
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return "X"

@@ -6,7 +6,7 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable, Coroutine
 from itertools import count
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from cluster.programs.clock import EmulatedClock
 from cluster.programs.guest import Guest
@@ -22,8 +22,6 @@ from fusion.networks.gateway import CLIENT_ADDRESS
 from fusion.programs.addresses import Addresses
 from fusion.programs.spec import Programs, ProgramSpec
 from fusion.spec import Datacenter, LaunchedDatacenter
-
-T = TypeVar("T")
 
 #: Name of the machine of the clients, and of its link.
 CLIENTS = "clients"
@@ -97,13 +95,13 @@ class Supervisor:
             await self.add_guest(spec)
         self.clock.changed.follow(self._follow_clock)
 
-    def part(self, kind: Callable[[Supervisor], T]) -> T:
+    def part[T](self, kind: Callable[[Supervisor], T]) -> T:
         """Return the one part of a class, which is made at the first call."""
         if kind not in self._parts:
             self._parts[kind] = kind(self)
         return cast(T, self._parts[kind])
 
-    def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
+    def spawn[T](self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Run ``work`` in a task. An exception in it ends the supervisor with all programs."""
         task = asyncio.create_task(work)
         self._tasks.add(task)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import StrEnum
-from typing import TypeVar
 
 from cluster.rpc.v1 import balancing_pb2, common_pb2
 from fusion.errors import InvalidInput
@@ -21,8 +20,6 @@ from fusion.policy.balancing.settings import (
     VmException,
     checked_level,
 )
-
-_Word = TypeVar("_Word", bound=StrEnum)
 
 
 def balancing_to_message(settings: BalancingSettings) -> common_pb2.BalancingSettings:
@@ -100,7 +97,7 @@ def rule_from_message(message: balancing_pb2.PlacementRule) -> Rule:
     )
 
 
-def word(members: type[_Word], written: str, field: str) -> _Word:
+def word[Word: StrEnum](members: type[Word], written: str, field: str) -> Word:
     """Return the member of an enumeration that ``written`` is. Raises ``InvalidInput``."""
     if written not in list(members):
         raise InvalidInput(f"{field}: {written[:60]!r} is not valid; use {' or '.join(members)}")

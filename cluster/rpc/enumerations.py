@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import NoReturn, TypeVar
+from typing import NoReturn
 
 from cluster.rpc.v1 import common_pb2 as pb
 from fusion.errors import InvalidInput
@@ -14,10 +14,8 @@ from fusion.policy.hibernation_plan import WakeOnRequest
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 from fusion.vms.states import VmState
 
-Member = TypeVar("Member")
 
-
-class Members(dict[int, Member]):
+class Members[Member](dict[int, Member]):
     """Members of an enumeration by number.
 
     An unknown number, as newer or faulty clients may send it, raises ``InvalidInput`` that names

@@ -6,7 +6,7 @@ Roles turn failed calls into text only here, so that gRPC's own wording, such as
 
 from collections.abc import AsyncIterator, Awaitable, Callable
 from functools import wraps
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 
@@ -149,12 +149,7 @@ def _is_from_callee(failure: grpc.aio.AioRpcError) -> bool:
     return is_ours_only or _OWN_REASON in tuple(failure.trailing_metadata() or ())
 
 
-Servicer = TypeVar("Servicer")
-Request = TypeVar("Request")
-Reply = TypeVar("Reply")
-
-
-def unary(
+def unary[Servicer, Request, Reply](
     handler: Callable[[Servicer, Request], Awaitable[Reply]],
 ) -> Callable[[Servicer, Request, Any], Awaitable[Reply]]:
     """Make a method of a service of ``handler``: each ``FusionError`` becomes a gRPC status."""
@@ -173,7 +168,7 @@ def unary(
     return answer
 
 
-def unary_with_context(
+def unary_with_context[Servicer, Request, Reply](
     handler: Callable[[Servicer, Request, Any], Awaitable[Reply]],
 ) -> Callable[[Servicer, Request, Any], Awaitable[Reply]]:
     """Turn each ``FusionError`` of ``handler`` into a gRPC status; pass it the call's context."""
@@ -215,7 +210,7 @@ async def abort_if_disk_failed(context: Any, error: Exception) -> None:
         await abort_call(context, Silent(f"cannot write to the disk ({reason})"))
 
 
-def streaming(
+def streaming[Servicer, Request, Reply](
     handler: Callable[[Servicer, Request, Any], AsyncIterator[Reply]],
 ) -> Callable[[Servicer, Request, Any], AsyncIterator[Reply]]:
     """Convert each ``FusionError`` of a handler with a stream of responses, like ``unary``."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 
@@ -21,8 +21,6 @@ from fusion.chaos.faults.reached import Reach
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError, InvalidInput
-
-T = TypeVar("T")
 
 #: Time limit of a call. The service itself gives up on a fault after a minute.
 ANSWER_S = 120.0
@@ -147,7 +145,7 @@ class FaultClient:
     async def close(self) -> None: ...
 
 
-async def _call(
+async def _call[T](
     method: Callable[..., Awaitable[T]], request: Any, limit_s: float | None = ANSWER_S
 ) -> T:
     try:

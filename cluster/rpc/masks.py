@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
 from fusion.errors import InvalidInput
 
-M = TypeVar("M")
 
-
-def merged(present: M, values: M, mask: FieldMask) -> M:
+def merged[M](present: M, values: M, mask: FieldMask) -> M:
     """Return the message ``present`` with the fields of ``values`` that ``mask`` names.
 
     Fields that are not set in ``values`` are cleared. Raises ``InvalidInput`` for unknown ones.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import StrEnum
-from typing import TypeVar
 
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.base.names import closest
@@ -22,10 +21,8 @@ from fusion.networks.switching.config import (
     ToVlan,
 )
 
-E = TypeVar("E", bound=StrEnum)
 
-
-def word(field: str, text: str, possible: Iterable[E]) -> E:
+def word[E: StrEnum](field: str, text: str, possible: Iterable[E]) -> E:
     """Return the one of ``possible`` that ``text`` names. Raises ``InvalidInput``."""
     words = {str(one): one for one in possible}
     if text not in words:

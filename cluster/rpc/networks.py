@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.rpc import network_objects as objects
 from cluster.rpc.network_objects import word
@@ -36,7 +36,6 @@ from fusion.spec import Vnic
 
 __all__ = ["word"]
 
-T = TypeVar("T")
 
 #: Protocols that security rules and traces can name.
 PROTOCOLS = (Protocol.TCP, Protocol.UDP, Protocol.ICMP)
@@ -166,7 +165,7 @@ class Kind:
         return key
 
 
-def _named(to_message: Callable[[T], Any]) -> Callable[[str, T], Any]:
+def _named[T](to_message: Callable[[T], Any]) -> Callable[[str, T], Any]:
     """Return ``to_message`` for objects that have their names."""
     return lambda name, item: to_message(item)
 

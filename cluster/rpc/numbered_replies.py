@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 
 class NumberedReply(Protocol):
     """``sequence`` orders a reply among the reports of its host: older ones do not know of it."""
 
     sequence: int
-
-
-Reply = TypeVar("Reply", bound=NumberedReply)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
-from typing import TypeVar
 
 import grpc
 
@@ -24,7 +23,6 @@ SETTLING = 5
 
 _OPEN = (vrm_pb2.TASK_STATUS_PENDING, vrm_pb2.TASK_STATUS_RUNNING)
 
-R = TypeVar("R")
 
 #: Order whose task is that of another order, which it ends.
 _CANCEL = "task cancel"
@@ -45,7 +43,7 @@ class SentOrder:
         return replace(self, request=replace(self.request, ended_s=self.request.at_s + lasted_s))
 
 
-async def call_until_answered(
+async def call_until_answered[R](
     call: Callable[[float], Awaitable[R]],
     clock: Clock,
     *,

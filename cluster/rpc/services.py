@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import sys
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
-
-T = TypeVar("T")
 
 
 def add_services(server: grpc.aio.Server, *services: object) -> None:
@@ -38,7 +36,7 @@ class Services:
         """Let invariants, reports and tests read ``parts``, which they find by their classes."""
         self._parts.update({type(part): part for part in parts})
 
-    def part(self, kind: type[T]) -> T:
+    def part[T](self, kind: type[T]) -> T:
         """Return the part of a class. Raises ``KeyError`` if no capability shows one."""
         found: T = self._parts[kind]
         return found

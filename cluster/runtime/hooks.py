@@ -3,13 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Generic, ParamSpec, TypeVar
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 
-class Event(Generic[P]):
+class Event[**P]:
     """Something that happens; all followers are called, in the order in which they came.
 
     An event without followers is false, so that its owner can skip the work for costly arguments.
@@ -37,7 +33,7 @@ class Event(Generic[P]):
             follower(*args, **kwargs)
 
 
-class Question(Generic[P, T]):
+class Question[**P, T]:
     """Something that one capability knows or does for others; without it, ``usual`` answers."""
 
     def __init__(self, usual: Callable[P, T]) -> None:

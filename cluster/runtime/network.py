@@ -2,11 +2,9 @@
 
 from collections.abc import Callable
 from enum import StrEnum
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 import grpc
-
-Stub = TypeVar("Stub")
 
 
 class Plane(StrEnum):
@@ -48,7 +46,7 @@ class Network(Protocol):
         ...
 
 
-class Stubs(Generic[Stub]):
+class Stubs[Stub]:
     """Stubs of one service by the name of the peer, all on one plane."""
 
     def __init__(

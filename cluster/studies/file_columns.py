@@ -10,7 +10,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from math import lcm
-from typing import TypeVar
 
 import numpy as np
 
@@ -37,8 +36,6 @@ from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
 from fusion.studies.load import Load
 from fusion.unknowns.spec import Unknown
-
-_Item = TypeVar("_Item")
 
 
 def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> Estate:
@@ -266,9 +263,9 @@ def _first_hosts(plan: VmPlan, hosts: _HostColumns) -> Ints:
     return np.resize(rows, len(plan.names))
 
 
-def _joined(parts: Sequence[tuple[Sequence[_Item], Ints]]) -> tuple[list[_Item], Ints]:
+def _joined[Item](parts: Sequence[tuple[Sequence[Item], Ints]]) -> tuple[list[Item], Ints]:
     """Return the items of all parts, and the indices into them."""
-    items: list[_Item] = []
+    items: list[Item] = []
     which = []
     for own, indices in parts:
         which.append(indices + len(items))

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeAlias
 
 import numpy as np
 
@@ -13,7 +12,7 @@ from fusion.spec import Bursts, Trace, Workload
 from fusion.studies.load import Formulas, Load, LoadPart, Samples, UnequalSamples
 
 #: Workload, and the name of its VM if it has a random stream of its own, else an empty one.
-Source: TypeAlias = tuple[Workload, str]
+type Source = tuple[Workload, str]
 
 
 def source_of(workload: Workload, vm: str) -> Source:

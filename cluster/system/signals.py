@@ -20,9 +20,7 @@ TYPE_CHECKING = False  # typing takes long to import
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
-    from typing import TypeVar
 
-    T = TypeVar("T")
 
 TERMINATE = signal.SIGTERM
 
@@ -85,7 +83,7 @@ def on_signal(number: int, callback: Callable[[], object]) -> None:
         loop.add_signal_handler(number, callback)
 
 
-def result_of(future: Future[T]) -> T:
+def result_of[T](future: Future[T]) -> T:
     """Wait for the result of another thread; Ctrl-C interrupts the wait."""
     if sys.platform == "win32":
         from concurrent.futures import wait

@@ -6,7 +6,7 @@ relative to the largest host of the cluster.
 
 from __future__ import annotations
 
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -29,7 +29,7 @@ VM_COLUMNS = ("placed", "migrates", "size", "expected", "demand", "memory")
 #: Largest share in a row: what is overloaded more than that looks the same.
 MOST = 4.0
 
-Rows: TypeAlias = NDArray[np.float32]
+type Rows = NDArray[np.float32]
 
 _BOOTING = [HOST_STATES.index(each) for each in (HostState.BOOTING, HostState.INITIALISING)]
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 
 class Passed(NamedTuple):
@@ -19,7 +19,7 @@ class Passed(NamedTuple):
 
 
 #: Makes a number of what has passed, which the agent learns to make large.
-Reward: TypeAlias = Callable[[Passed], float]
+type Reward = Callable[[Passed], float]
 
 
 def energy_and_waiting(passed: Passed) -> float:

@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TypeVar
-
 from fusion.arrays import Ints
 
-_Index = TypeVar("_Index", int, Ints)
 
-
-def block_of(index: _Index, count: int, blocks: int) -> _Index:
+def block_of[Index: (int, Ints)](index: Index, count: int, blocks: int) -> Index:
     """Return the block of one or more of ``count`` entries in as many equal ``blocks``.
 
     The last one may be smaller, as in CloudSim. Where it would be empty, all of them differ by one

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping
-from typing import TypeVar
-
-Node = TypeVar("Node", bound=Hashable)
 
 
-def strong_components(edges: Mapping[Node, Iterable[Node]]) -> list[list[Node]]:
+def strong_components[Node: Hashable](edges: Mapping[Node, Iterable[Node]]) -> list[list[Node]]:
     """Return the strongly connected components, in linear time (Kosaraju's algorithm).
 
     ``edges`` has the successors of every node. Neither search recurses, so paths can be long.
@@ -24,7 +21,7 @@ def strong_components(edges: Mapping[Node, Iterable[Node]]) -> list[list[Node]]:
     return [component for component in components if component]
 
 
-def _post_order(
+def _post_order[Node: Hashable](
     start: Node, edges: Mapping[Node, Iterable[Node]], visited: set[Node]
 ) -> Iterator[Node]:
     """Visit the new nodes that ``start`` reaches, and yield each one after its successors."""

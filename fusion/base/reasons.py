@@ -10,9 +10,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import StrEnum
-from typing import TypeVar
-
-Subject = TypeVar("Subject")
 
 
 class Reason(str):
@@ -103,7 +100,7 @@ def caused_by(text: str, *causes: str | Exception) -> str:
     return blocked_by(kinds[0], text) if kinds else text
 
 
-def explain_room_once(reasons: Iterable[tuple[Subject, str]]) -> list[tuple[Subject, str]]:
+def explain_room_once[Subject](reasons: Iterable[tuple[Subject, str]]) -> list[tuple[Subject, str]]:
     """Return subjects with their reasons. One lack of room comes first, and the others come last
     and in short, since they would repeat its figures and its advice.
     """

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 
@@ -13,9 +13,9 @@ from fusion.hosts.memory.sharing import LinkedMemory, MemoryOrigin, share, writt
 from fusion.hosts.memory.spec import PAGE_BYTES, GuestMemory
 
 #: Row of a host, and number of a VM there.
-Place: TypeAlias = tuple[int, int]
+type Place = tuple[int, int]
 #: Clones on one host that share pages: row of the host, VM and snapshot, and their memory.
-_Group: TypeAlias = tuple[int, int, int, GuestMemory, int]
+type _Group = tuple[int, int, int, GuestMemory, int]
 
 
 class SharedPart(NamedTuple):

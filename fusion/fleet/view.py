@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -10,8 +10,6 @@ from numpy.typing import NDArray
 from fusion.arrays import Bools, Codes, Floats, Ints, same, sums
 from fusion.fleet.vm_table import VmTable
 from fusion.vms.states import ON_HOST, VmState
-
-_Scalar = TypeVar("_Scalar", bound=np.generic)
 
 #: States by their codes in ``VmColumns.state``.
 STATES: tuple[VmState, ...] = tuple(VmState)
@@ -154,7 +152,7 @@ class Occupancy:
         self.vms = constant(np.bincount(layout.host_row[holds], minlength=hosts))
 
 
-def constant(column: NDArray[_Scalar]) -> NDArray[_Scalar]:
+def constant[Scalar: np.generic](column: NDArray[Scalar]) -> NDArray[Scalar]:
     """Return ``column``, made read-only."""
     column.flags.writeable = False
     return column

@@ -6,7 +6,7 @@ import math
 from collections.abc import Generator
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from fusion.hosts.memory.ram import GuestRam, PageBatch
 from fusion.hosts.memory.spec import GuestMemory
@@ -74,7 +74,7 @@ class Piece(NamedTuple):
 
 
 #: A migration yields its pieces. For each it receives the time that it took, and the path it had.
-Course: TypeAlias = Generator[Piece, tuple[float, Path], PrecopyForecast]
+type Course = Generator[Piece, tuple[float, Path], PrecopyForecast]
 
 
 def course_of(guest: Guest, settings: MigrationSettings) -> Course:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import count
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from fusion.base.violation import Violation
 
@@ -16,12 +16,9 @@ class Card(Protocol):
     def number(self) -> int: ...
 
 
-_Card = TypeVar("_Card", bound=Card)
-
-
-def by_number(cards: Iterable[_Card]) -> dict[int, _Card]:
+def by_number[Numbered: Card](cards: Iterable[Numbered]) -> dict[int, Numbered]:
     """Return ``cards`` by their numbers. One that has none follows the card before it."""
-    found: dict[int, _Card] = {}
+    found: dict[int, Numbered] = {}
     last = -1
     for card in cards:
         last = card.number or last + 1

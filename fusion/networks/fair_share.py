@@ -7,13 +7,10 @@ import math
 from collections import deque
 from collections.abc import Hashable
 from dataclasses import dataclass
-from typing import Generic, TypeVar
-
-Carried = TypeVar("Carried")
 
 
 @dataclass(slots=True, eq=False)
-class Transfer(Generic[Carried]):
+class Transfer[Carried]:
     """Message in transit; ``carried`` is returned to the sender on completion."""
 
     flow: Hashable
@@ -22,7 +19,7 @@ class Transfer(Generic[Carried]):
     gone: bool = False  # completed or withdrawn
 
 
-class FairShare(Generic[Carried]):
+class FairShare[Carried]:
     """Processor sharing: every flow with something to send gets an equal part of the capacity.
 
     The messages of one flow are sent in order. As all flows are served alike, one counter is

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any, TypeAlias
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-Mask: TypeAlias = NDArray[np.bool_]
-Floats: TypeAlias = NDArray[np.float64]
+type Mask = NDArray[np.bool_]
+type Floats = NDArray[np.float64]
 
 #: Column of integers or floats.
-Numbers: TypeAlias = NDArray[Any]
+type Numbers = NDArray[Any]
 
 #: Allowed rounding error, since reservations are sums of floats.
 ROUNDING_MHZ = 1e-6

@@ -21,7 +21,7 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from operator import attrgetter
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -44,8 +44,6 @@ NORMAL = HOST_STATES.index(HostState.NORMAL)
 Floats = NDArray[np.float64]
 Integers = NDArray[np.int64]
 Mask = NDArray[np.bool_]
-
-_Scalar = TypeVar("_Scalar", np.int64, np.float64)
 
 
 @dataclass(frozen=True, slots=True)
@@ -332,7 +330,9 @@ class HostsSnapshot:
     def with_as_many(self, request: PlacementRequest, count: int) -> HostsSnapshot:
         """Return the commitments ``[count, H]`` of hosts that were given 0, 1, … of ``request``."""
 
-        def added(committed: NDArray[_Scalar], more: float) -> NDArray[_Scalar]:
+        def added[Scalar: (np.int64, np.float64)](
+            committed: NDArray[Scalar], more: float
+        ) -> NDArray[Scalar]:
             # Accumulated in the order of single placements, since sums of floats depend on their
             # order.
             steps = np.full((count, len(committed)), more, committed.dtype)

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from itertools import takewhile
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple
 
 from fusion.errors import InvalidInput, Refused
 from fusion.storage.blocks import Blocks
@@ -67,7 +67,7 @@ class Layer:
         return sum(child.vm_number != self.vm_number for child in self.children)
 
 
-Node: TypeAlias = "Layer | Volume"
+type Node = Layer | Volume
 
 
 class Moved(NamedTuple):

@@ -7,7 +7,7 @@ that of measuring all VMs in each step, but for the rounding of sums.
 
 from __future__ import annotations
 
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
@@ -16,8 +16,6 @@ from fusion.arrays import Floats, Ints, places, some, sums
 from fusion.hosts.compute.sharing import share_cpu
 from fusion.studies.estate import Estate
 from fusion.studies.shares import limits_mhz
-
-_Scalar = TypeVar("_Scalar", bound=np.generic)
 
 
 class Stays(NamedTuple):
@@ -60,7 +58,7 @@ class Periods(NamedTuple):
         edges = int(self.end[-1]) + 1
         return np.cumsum(sums(self.first, values, edges) - sums(self.end, values, edges))[:-1]
 
-    def table(self, values: NDArray[_Scalar]) -> NDArray[_Scalar]:
+    def table[Scalar: np.generic](self, values: NDArray[Scalar]) -> NDArray[Scalar]:
         """Return ``values`` ``[P]`` for each step and host ``[K, H]``."""
         return np.repeat(values, self.end - self.first).reshape(-1, self.end[-1]).T
 

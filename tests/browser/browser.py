@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 from selenium.common.exceptions import StaleElementReferenceException, WebDriverException
@@ -16,8 +16,6 @@ from selenium.webdriver import ActionChains, Chrome, ChromeOptions, Keys
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.remote.webelement import WebElement
-
-T = TypeVar("T")
 
 _CHROMIUM, _DRIVER = shutil.which("chromium"), shutil.which("chromedriver")
 
@@ -194,7 +192,7 @@ def begun(folder: Path) -> Iterator[Page]:
         driver.quit()
 
 
-def eventually(what: str, condition: Callable[[], T], evidence: Callable[[], str]) -> T:
+def eventually[T](what: str, condition: Callable[[], T], evidence: Callable[[], str]) -> T:
     """Return the first true result of ``condition``; fail with ``evidence`` if there is none."""
     deadline = time.monotonic() + PATIENCE_S
     while True:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from types import SimpleNamespace
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 
@@ -27,10 +27,8 @@ from cluster.tools.fault_forecast.present import Present
 from cluster.tools.fault_forecast.running import present_with
 from tests.support.worlds.site import serve_power_control
 
-T = TypeVar("T")
 
-
-def outside(work: Callable[[], T]) -> T:
+def outside[T](work: Callable[[], T]) -> T:
     """Return the result of ``work`` with the simulated world, within a task of another loop."""
     loop, task = asyncio.get_running_loop(), asyncio.current_task()
     if task is not None:

@@ -6,7 +6,7 @@ import asyncio
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
-from typing import Any, TypeVar
+from typing import Any
 
 import uvicorn
 from starlette.applications import Starlette
@@ -15,7 +15,6 @@ from cluster.frontends.accounts.rights import Right
 from cluster.tools.console.access import Access, Visitor
 from cluster.tools.console.listener import listener
 
-T = TypeVar("T")
 TOKEN = "a-token-of-tests"
 _PATIENCE_S = 60.0
 
@@ -82,11 +81,11 @@ class Server:
         assert not self._thread.is_alive()
         self.loop.close()
 
-    def run(self, work: Coroutine[Any, Any, T]) -> T:
+    def run[T](self, work: Coroutine[Any, Any, T]) -> T:
         """Return the result of ``work`` in the loop of the server."""
         return asyncio.run_coroutine_threadsafe(work, self.loop).result(_PATIENCE_S)
 
-    def call(self, function: Callable[[], T]) -> Future[T]:
+    def call[T](self, function: Callable[[], T]) -> Future[T]:
         """Call ``function`` in the thread of the server, as no task of its loop."""
         answer: Future[T] = Future()
 

@@ -9,7 +9,6 @@ import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import timedelta
-from typing import TypeVar
 
 from cluster.api.operations.crashes import crash_host
 from cluster.simulated.chaos import FaultRunner
@@ -28,8 +27,6 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
 from tests.browser.orders import connection_to, dispatcher_of
 from tests.browser.server import Server
-
-T = TypeVar("T")
 
 
 class LiveDatacenter:
@@ -70,7 +67,7 @@ class LiveDatacenter:
         starts, last_s = self.datacenter.starts_at, self.picture.history.counts[-1][0]
         return f"{starts + timedelta(seconds=last_s):%H:%M:%S}"
 
-    def simulate(self, work: Callable[[], T]) -> T:
+    def simulate[T](self, work: Callable[[], T]) -> T:
         """Return the result of ``work`` with the simulated world, which may let time pass."""
 
         def worked() -> T:

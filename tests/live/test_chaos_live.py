@@ -11,7 +11,6 @@ import urllib.request
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
 
@@ -41,7 +40,6 @@ from tests.support.library_tour.faults import tour
 
 pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 
-T = TypeVar("T")
 ROOT = str(Path(__file__).parents[2])
 
 SLOW_HOST = """
@@ -133,7 +131,7 @@ def up(tmp_path_factory: pytest.TempPathFactory, launch_world: str) -> Iterator[
         yield up
 
 
-def with_injector(up: Launched, play: Callable[[LiveInjector], Awaitable[T]]) -> T:
+def with_injector[T](up: Launched, play: Callable[[LiveInjector], Awaitable[T]]) -> T:
     async def session() -> T:
         run = up.state
         network = LiveNetwork(run.addresses.__getitem__)

@@ -10,7 +10,6 @@ import os
 import signal
 from collections.abc import Awaitable, Callable, Iterator
 from pathlib import Path
-from typing import TypeVar
 
 import grpc
 import pytest
@@ -29,7 +28,6 @@ from tests.support.launches.live_launch import (
 
 pytestmark = pytest.mark.live
 
-T = TypeVar("T")
 
 VMS = 40
 BROKEN = (
@@ -56,7 +54,7 @@ def up(folder: Path) -> Iterator[Launched]:
         yield launched
 
 
-async def tenaciously(call: Callable[[], Awaitable[T]]) -> T:
+async def tenaciously[T](call: Callable[[], Awaitable[T]]) -> T:
     """Retry until there is a response, as a client does if the VRM may die."""
     while True:
         try:
@@ -113,7 +111,7 @@ def test_a_stopped_vm_is_found_where_it_was_last(up: Launched) -> None:
     """It starts on the host that the order names, and another VRM has its last host."""
     text, victim = "<domain/>", up.pid_of("vrm")
 
-    async def ask(question: Callable[[vrm_pb2_grpc.VrmStub], Awaitable[T]]) -> T:
+    async def ask[T](question: Callable[[vrm_pb2_grpc.VrmStub], Awaitable[T]]) -> T:
         async with grpc.aio.insecure_channel(up.state.vrm_address) as channel:
             return await tenaciously(lambda: question(vrm_pb2_grpc.VrmStub(channel)))
 

@@ -15,13 +15,12 @@ recovers. Delays stand for hosts that hang or lose their storage, and for frozen
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import ClassVar, NamedTuple, TypeVar
+from typing import ClassVar, NamedTuple
 
 from tests.protocol_models.engine import Model, Rule, Step, put
 
 NOBODY = -1
-Item = TypeVar("Item")
-Pair = tuple[Item, Item]  # an item for each VM
+type Pair[Item] = tuple[Item, Item]  # an item for each VM
 
 
 class Command(NamedTuple):

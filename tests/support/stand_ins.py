@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def stands_in_for(*real: type) -> Callable[[type[T]], type[T]]:
+def stands_in_for[T](*real: type) -> Callable[[type[T]], type[T]]:
     """Decorate a class that is used in place of ``real`` ones: its public methods must be theirs,
     with the same parameters, so that it fails when they change.
     """

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from functools import partial
-from typing import Literal, TypeAlias, overload
+from typing import Literal, overload
 
 from cluster.api import values
 from cluster.api.connection import Connection
@@ -35,7 +35,7 @@ class StorageDevice(Record):
 
 
 #: One or more devices or device names.
-Devices: TypeAlias = StorageDevice | str | Iterable[StorageDevice | str]
+Devices = StorageDevice | str | Iterable[StorageDevice | str]
 
 
 class Datastore(Orderable):

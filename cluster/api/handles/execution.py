@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import TypeAlias
 
 from cluster.api import values
 from cluster.api.errors import CommandFailed, Unreachable, WaitTimeout
@@ -23,7 +22,7 @@ from fusion.units import format_duration
 __all__ = ["CommandLine"]
 
 #: A program with its arguments, such as ``["redis-cli", "ping"]``. It isn't run through a shell.
-CommandLine: TypeAlias = Sequence[str | os.PathLike[str]]
+CommandLine = Sequence[str | os.PathLike[str]]
 
 #: End of its output that the error of a command has.
 _SHOWN_CHARACTERS = 500

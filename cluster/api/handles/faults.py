@@ -8,7 +8,7 @@ from contextlib import suppress
 from datetime import timedelta
 from glob import escape
 from types import TracebackType
-from typing import Self, TypeAlias, TypedDict, Unpack
+from typing import Self, TypedDict, Unpack
 
 from cluster.api import values
 from cluster.api.connection import Connection
@@ -29,7 +29,7 @@ __all__ = ["Fault", "FaultKind", "FaultOptions", "Faults", "Targets"]
 
 #: A name, a pattern such as ``web-*``, a handle, or several of these. ``None`` (the ``host`` of a
 #: stopped VM) is refused.
-Targets: TypeAlias = str | Handle | Iterable[str | Handle | None] | None
+Targets = str | Handle | Iterable[str | Handle | None] | None
 
 
 class FaultOptions(TypedDict, total=False):

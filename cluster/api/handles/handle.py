@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
-from typing import ClassVar, Generic, TypeVar
+from typing import ClassVar
 
 from cluster.api import values
 from cluster.api.connection import Connection
@@ -75,10 +75,7 @@ class Handle(Driven, Fields):
         return f"<{type(self).__name__} {self._name}>"
 
 
-H = TypeVar("H", bound=Handle)
-
-
-class Collection(Driven, Generic[H]):
+class Collection[H: Handle](Driven):
     """All objects of one kind. Index it by name, or iterate over it to get handles."""
 
     _handle: type[H]

@@ -9,8 +9,6 @@ from enum import StrEnum
 from typing import (
     TYPE_CHECKING,
     Any,
-    TypeAlias,
-    TypeVar,
     Union,
     get_args,
     get_origin,
@@ -22,7 +20,7 @@ from cluster.api.operations.rows import Row
 __all__ = ["Json", "Record", "Records"]
 
 #: A JSON value.
-Json: TypeAlias = "str | int | float | bool | list[Json] | dict[str, Json] | None"
+type Json = str | int | float | bool | list[Json] | dict[str, Json] | None
 
 _FIELDS: dict[type, dict[str, Any]] = {}
 
@@ -78,10 +76,7 @@ class Record(Fields):  # noqa: PLW1641 - its values are lists and dictionaries
         return f"{type(self).__name__}({shown})"
 
 
-Item = TypeVar("Item", bound=Fields)
-
-
-class Records(list[Item]):
+class Records[Item: Fields](list[Item]):
     """A list of library objects."""
 
     def to_dicts(self) -> list[dict[str, Json]]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager
 from enum import StrEnum
-from typing import Any, Self, TypeVar
+from typing import Any, Self
 
 from cluster.api import values
 from cluster.api.connection import Connection
@@ -20,8 +20,6 @@ from cluster.rpc.v1 import vrm_pb2
 from fusion.errors import NotFound
 
 __all__ = ["MigrationPhase", "MigrationProgress", "Task", "TaskStatus", "Tasks"]
-
-T = TypeVar("T")
 
 
 class TaskStatus(StrEnum):
@@ -160,7 +158,7 @@ class Orderable(Handle):
         with self._existing():
             return submitted(self._driver, lambda it: order(it, self._key), wait)
 
-    def _ask(self, question: Callable[[Connection, str], Coroutine[Any, Any, T]]) -> T:
+    def _ask[T](self, question: Callable[[Connection, str], Coroutine[Any, Any, T]]) -> T:
         """Return the answer to such an operation, which the VRM has in its own records."""
         with self._existing():
             return self._driver.read(lambda it: question(it, self._key))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import Literal, TypeAlias, overload
+from typing import Literal, overload
 
 from cluster.api import values
 from cluster.api.connection import Connection
@@ -181,7 +181,7 @@ class Volume(Orderable):
 
 
 #: Content for a volume. A VM or template means its first disk; strings work as in the CLI.
-VolumeSource: TypeAlias = Volume | VolumeSnapshot | Vm | Template | str
+VolumeSource = Volume | VolumeSnapshot | Vm | Template | str
 
 
 class Volumes(Collection[Volume]):

@@ -135,5 +135,5 @@ def _operator() -> str:
     """Return the login name of the user, if the system has one."""
     try:
         return getpass.getuser()
-    except (KeyError, OSError):  # no variable has it, nor has the system's list of users
+    except KeyError, OSError:  # no variable has it, nor has the system's list of users
         return ""

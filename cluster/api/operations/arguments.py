@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TypeAlias
 
 from cluster.api import values
 from fusion.errors import InvalidInput
 
 #: One text, or several.
-Texts: TypeAlias = str | Iterable[str]
+type Texts = str | Iterable[str]
 
 #: Largest numbers that fit into requests.
 MOST_32, MOST_64 = 2**32 - 1, 2**63 - 1

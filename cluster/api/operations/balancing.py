@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TypeAlias
 
 from cluster.api import values
 from cluster.api.connection import Connection
@@ -23,7 +22,7 @@ POLL_S = 0.3
 ENDED = ("done", "failed", "expired")
 
 #: A level, or several texts such as ``"5"`` and ``"8-18=1"``.
-Levels: TypeAlias = int | str | Iterable[int | str]
+type Levels = int | str | Iterable[int | str]
 
 
 async def balance(connection: Connection, cluster: str = "") -> list[Row]:

@@ -59,7 +59,7 @@ async def capture(
                         written.add(await anext(messages), count)
             except NotFound as gone:
                 note(str(gone))
-            except (TimeoutError, asyncio.CancelledError):
+            except TimeoutError, asyncio.CancelledError:
                 pass
     return {
         "port": written.port,
@@ -97,7 +97,7 @@ class _Written:
         self.file.flush()  # so that others can read it already
 
 
-async def _messages(connection: Connection, port: str) -> AsyncGenerator[pb.CapturedFrames, None]:
+async def _messages(connection: Connection, port: str) -> AsyncGenerator[pb.CapturedFrames]:
     """Yield the messages of a capture, which continues when a VRM that ended is back."""
     stub = PortTrafficStub(connection.channel)
     while True:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Collection, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 import grpc
 
@@ -29,8 +29,6 @@ POWER_CUT_S, POWER_ON_S = 30.0, 60.0
 
 #: Time limit for power control to list the hosts.
 LIST_S = 10.0
-
-Answer = TypeVar("Answer")
 
 
 class CrashedHost(NamedTuple):
@@ -110,7 +108,7 @@ def _holder(host: str, active: Sequence[StartedFault]) -> str:
     return ""
 
 
-async def _answer(call: Awaitable[Answer]) -> Answer:
+async def _answer[Answer](call: Awaitable[Answer]) -> Answer:
     try:
         return await call
     except grpc.aio.AioRpcError as failure:

@@ -7,7 +7,7 @@ import os
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING, BinaryIO, TypeAlias
+from typing import TYPE_CHECKING, BinaryIO
 
 import grpc
 
@@ -30,10 +30,10 @@ ANY_HOST = "any"
 
 #: Names to use here: one name for all, ``OLD=NAME`` strings, or a dictionary keyed by the names in
 #: the file.
-Renaming: TypeAlias = str | Iterable[str] | Mapping[str, str]
+Renaming = str | Iterable[str] | Mapping[str, str]
 
 #: Gets a progress in per cent.
-Progress: TypeAlias = Callable[[int], None]
+type Progress = Callable[[int], None]
 
 
 async def export_vm(
@@ -133,7 +133,7 @@ async def import_vm(
     try:
         with _failures(connection):
             task: vrm.Task = await VmTransfersStub(connection.channel).ImportVm(pieces())
-    except (FusionError, asyncio.CancelledError):
+    except FusionError, asyncio.CancelledError:
         if damage:
             raise damage[0] from None
         raise

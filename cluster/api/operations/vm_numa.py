@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TypeAlias
 
 from cluster.api import values
 from cluster.api.operations.arguments import several
@@ -13,7 +12,7 @@ from fusion.hosts.numa.rules import MOST_CPUS, MOST_NODES, parse_numbers
 from fusion.hosts.numa.spec import VmNuma
 
 #: One or more numbers, a string such as ``"0-3,8"``, or ``"auto"``.
-Numbers: TypeAlias = int | str | Iterable[int]
+Numbers = int | str | Iterable[int]
 
 #: Value of each option that leaves the decision to the host.
 AUTO = "auto"

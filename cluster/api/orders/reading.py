@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NoReturn
 
-from cluster.api.connection import Connection, Result
+from cluster.api.connection import Connection
 from cluster.api.orders.command import Command
 from cluster.api.orders.table import COMMANDS, LEFT_OUT, SHORT
 from fusion.base.names import suggestion
@@ -143,7 +143,7 @@ class _Unconnected(Connection):
     def request_id(self) -> str:
         return self._request_id
 
-    async def call(
+    async def call[Result](
         self, method: Callable[..., Awaitable[Result]], request: Any, limit_s: float = 0.0
     ) -> Result:
         raise _Reached(str(method), request)

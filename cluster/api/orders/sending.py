@@ -8,7 +8,7 @@ from typing import Any
 
 import grpc
 
-from cluster.api.connection import Connection, Result, SiteDirectory
+from cluster.api.connection import Connection, SiteDirectory
 from cluster.api.deployment import Deployment
 from cluster.api.errors import TaskFailed
 from cluster.api.orders.command import Operation
@@ -74,7 +74,7 @@ class _Attempt(Connection):
     def request_id(self) -> str:
         return self._request_id
 
-    async def call(
+    async def call[Result](
         self, method: Callable[..., Awaitable[Result]], request: Any, limit_s: float = 0.0
     ) -> Result:
         return await method(request, timeout=max(limit_s, self._limit_s))

@@ -104,9 +104,7 @@ class Pacer:
             self.speed, self._lost_s = speed, 0.0
             self.ticked()
 
-    def advance(
-        self, duration_s: float, *, skips_quiet: bool = False
-    ) -> Generator[TimeStatus, None, None]:
+    def advance(self, duration_s: float, *, skips_quiet: bool = False) -> Generator[TimeStatus]:
         """Let time pass as fast as it can, also in a pause, and yield its status now and then.
 
         Raises ``SimulationFailed``, ``Refused``, and ``Closed``.

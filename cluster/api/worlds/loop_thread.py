@@ -6,14 +6,12 @@ import asyncio
 import threading
 from collections.abc import Coroutine
 from contextlib import suppress
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.runtime import wall_clock
 from cluster.runtime.embedding import embedded
 from cluster.runtime.log import drop
 from cluster.system.signals import result_of
-
-T = TypeVar("T")
 
 
 class _Loop(asyncio.SelectorEventLoop):
@@ -32,7 +30,7 @@ class LoopThread:
         self._thread = threading.Thread(target=run, name="fusion", daemon=True)
         self._thread.start()
 
-    def run(self, work: Coroutine[Any, Any, T]) -> T:
+    def run[T](self, work: Coroutine[Any, Any, T]) -> T:
         """Return the result of ``work``. Ctrl-C cancels it."""
         future = asyncio.run_coroutine_threadsafe(work, self.loop)
         try:

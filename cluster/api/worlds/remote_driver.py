@@ -7,7 +7,6 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager, closing
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from cluster.api.connection import Connection
 from cluster.api.grpc_process import check_grpc_works
@@ -30,8 +29,6 @@ from cluster.live.timing.status import status_of
 from cluster.programs.places import ProgramPlaces
 from fusion.base.skipped_time import SkippedTime
 from fusion.errors import FusionError, NothingRuns, Refused
-
-T = TypeVar("T")
 
 #: Wall time between two checks of a datacenter while its time is awaited.
 _POLL_S = 0.25
@@ -89,7 +86,7 @@ class RemoteDriver(Driver):
         check_savable(run)
         return partial(save_state, run, wait=lambda work: self.do(lambda _: work))
 
-    def do(self, operation: Operation[T]) -> T:
+    def do[T](self, operation: Operation[T]) -> T:
         self.check_open()
         return self._thread.run(operation(self._connection))
 

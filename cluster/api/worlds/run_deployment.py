@@ -7,7 +7,7 @@ import json
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import grpc
 
@@ -39,8 +39,6 @@ if TYPE_CHECKING:
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
     from fusion.availability.guest_record.record import GuestRecord
     from fusion.spec import PresentDatacenter
-
-T = TypeVar("T")
 
 
 class RunDeployment(Deployment):
@@ -89,7 +87,7 @@ class RunDeployment(Deployment):
         """
         try:
             return list(json.loads((self._folder / DATACENTER_FILE).read_bytes())[name])
-        except (OSError, ValueError, KeyError):
+        except OSError, ValueError, KeyError:
             return []
 
     @property
@@ -117,14 +115,16 @@ class RunDeployment(Deployment):
     def why_time_waits(self) -> str:
         return why_time_waits(self._run)
 
-    async def ask_gateways(self, question: Callable[[grpc.aio.Channel], Awaitable[T]]) -> list[T]:
+    async def ask_gateways[T](
+        self, question: Callable[[grpc.aio.Channel], Awaitable[T]]
+    ) -> list[T]:
         run = self._run
         if not self.is_running:
             raise killed(run)
         addresses = filter(None, (run.addresses.get(GATEWAY), gateway_address(run)))
         return [await self._ask_gateway(address, question) for address in addresses]
 
-    async def _ask_gateway(
+    async def _ask_gateway[T](
         self, address: str, question: Callable[[grpc.aio.Channel], Awaitable[T]]
     ) -> T:
         network = LiveNetwork(lambda _: address)

@@ -13,12 +13,10 @@ import sys
 import threading
 from collections.abc import Callable, Iterable
 from queue import SimpleQueue
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from cluster.api.worlds.turns import TURN
 from cluster.runtime.policies.time_limit import interrupt_overdue_policies
-
-T = TypeVar("T")
 
 #: Returns whether the caller has been interrupted; work then returns at its next safe point.
 Interrupted = Callable[[], bool]
@@ -43,7 +41,7 @@ class Shield:
         #: The latest job of the kept thread.
         self._last: _Job[Any] | None = None
 
-    def run(self, work: Callable[[Interrupted], T]) -> T:
+    def run[T](self, work: Callable[[Interrupted], T]) -> T:
         """Return the result of ``work``. An exception of a handler is raised after its end."""
         if threading.get_ident() != threading.main_thread().ident or TURN.is_held:
             return work(lambda: False)
@@ -87,7 +85,7 @@ def _serve(jobs: Iterable[_Job[Any]]) -> None:
         job.run()
 
 
-class _Job(Generic[T]):
+class _Job[T]:
     """One piece of work, with its result or its exception for the waiting main thread."""
 
     def __init__(self, work: Callable[[Interrupted], T]) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, nullcontext
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 import grpc
 
@@ -26,8 +26,6 @@ from fusion.base.time_status import TimeStatus
 from fusion.errors import Refused
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import PresentDatacenter
-
-T = TypeVar("T")
 
 
 def connect_to(
@@ -110,7 +108,9 @@ class _Deployment(Deployment):
     def why_time_waits(self) -> str:
         return ""
 
-    async def ask_gateways(self, question: Callable[[grpc.aio.Channel], Awaitable[T]]) -> list[T]:
+    async def ask_gateways[T](
+        self, question: Callable[[grpc.aio.Channel], Awaitable[T]]
+    ) -> list[T]:
         if not self.spec().clients:
             return []
         try:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol
 
 from cluster.api.errors import SimulationFailed
 from cluster.api.worlds.driver import Driver, Operation
@@ -43,7 +43,6 @@ from fusion.programs.notes import as_recorded
 if TYPE_CHECKING:
     from cluster.simulated.runs.run import RunRequest
 
-T = TypeVar("T")
 
 #: Emulated time after which violations are raised, and other threads get their turn.
 _SLICE_S = 1.0
@@ -132,7 +131,7 @@ class Simulation(Driver):
             self.check_open()
             yield
 
-    def in_turn(self, work: Callable[[], T]) -> T:
+    def in_turn[T](self, work: Callable[[], T]) -> T:
         """Return the result of short ``work`` on the world, which no signal interrupts."""
 
         def holding(_: Interrupted) -> T:
@@ -141,7 +140,7 @@ class Simulation(Driver):
 
         return self._shielded(holding)
 
-    def _shielded(self, work: Callable[[Interrupted], T]) -> T:
+    def _shielded[T](self, work: Callable[[Interrupted], T]) -> T:
         def keeping_failure(interrupted: Interrupted) -> T:
             try:
                 return work(interrupted)
@@ -165,14 +164,14 @@ class Simulation(Driver):
             return self.serving.time_status()
         return TimeStatus(self.world.loop.now_s, self.usual_speed, self.usual_speed)
 
-    def read(self, operation: Operation[T]) -> T:
+    def read[T](self, operation: Operation[T]) -> T:
         def answer() -> T:
             self._raise_failure()
             return at_once(operation(self._reader))
 
         return self.in_turn(answer)
 
-    def do(self, operation: Operation[T]) -> T:
+    def do[T](self, operation: Operation[T]) -> T:
         """Return the result of ``operation``. After Ctrl-C, it goes on whenever time passes."""
 
         async def outcome() -> tuple[T] | Exception:

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import TypeVar
 
 from cluster.api.connection import Connection
 from cluster.api.worlds.driver import Driver, Operation
 from fusion.base.skipped_time import SkippedTime
-
-T = TypeVar("T")
 
 
 def driver_at(driver: Driver, site: str) -> Driver:
@@ -27,13 +24,13 @@ class _SiteDriver(Driver):
         super().__init__(site)
         self.first = first
 
-    def do(self, operation: Operation[T]) -> T:
+    def do[T](self, operation: Operation[T]) -> T:
         return self.first.do(self._there(operation))
 
-    def read(self, operation: Operation[T]) -> T:
+    def read[T](self, operation: Operation[T]) -> T:
         return self.first.read(self._there(operation))
 
-    def _there(self, operation: Operation[T]) -> Operation[T]:
+    def _there[T](self, operation: Operation[T]) -> Operation[T]:
         async def there(connection: Connection) -> T:
             async with self.first.connect_site(connection, self.name) as other:
                 return await operation(other)

@@ -120,7 +120,7 @@ def _kind_of(source: str, built_on_it: tuple[Path, ...] = ()) -> _Kind:
             return _Kind.EXPERIMENT_OR_BROKEN
         text = read_text(Path(source), MAX_FILE_BYTES)
         tree, _ = document.parse(text, source)
-    except (InvalidInput, OSError):
+    except InvalidInput, OSError:
         tree = None
     if isinstance(tree, dict):
         chain = (*built_on_it, Path(source).resolve())
@@ -152,7 +152,7 @@ def _top_keys(text: str) -> set[str]:
     """Return the outermost keys of any YAML, which may have lists, tags and several documents."""
     try:
         roots = list(yaml.compose_all(text, yaml.SafeLoader))
-    except (yaml.YAMLError, RecursionError):
+    except yaml.YAMLError, RecursionError:
         return set()
     items = [item for root in roots if isinstance(root, yaml.SequenceNode) for item in root.value]
     mappings = [each for each in (*roots, *items) if isinstance(each, yaml.MappingNode)]

@@ -15,7 +15,7 @@ from functools import cached_property
 from itertools import pairwise
 from pathlib import Path
 from statistics import median
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.cli.manual import markup, pages, terms
 
@@ -33,8 +33,6 @@ DICTIONARIES = {"from-vsphere": 0.8, "glossary": 0.6}
 
 #: BM25's k1 and b: how soon repetitions stop counting, and how much the length of a text matters.
 _SATURATION, _LENGTH = 4.5, 0.7
-
-_Key = TypeVar("_Key", str, int)
 
 
 @dataclass(frozen=True, slots=True)
@@ -229,7 +227,9 @@ def _weights(question: str) -> dict[str, float]:
     return weights
 
 
-def _add_best(sums: dict[_Key, float], scores: list[tuple[float, dict[_Key, int]]]) -> None:
+def _add_best[Key: (str, int)](
+    sums: dict[Key, float], scores: list[tuple[float, dict[Key, int]]]
+) -> None:
     """Add the best of the weighted ``scores``, so a word with many synonyms counts only once."""
     for key in {key for _, each in scores for key in each}:
         sums[key] += max(weight * each.get(key, 0) for weight, each in scores)

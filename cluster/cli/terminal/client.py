@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.api.worlds.remote import RemoteConnection, connect, opened
 from cluster.live.run.run_state import RunState
 
-Result = TypeVar("Result")
 
-
-def ask(
+def ask[Result](
     datacenter: str | None, question: Callable[[RemoteConnection], Coroutine[Any, Any, Result]]
 ) -> Result:
     """Connect to the VRM of ``datacenter`` and return the result of ``question``."""
@@ -24,7 +22,7 @@ def ask(
     return asyncio.run(asked())
 
 
-def ask_parties(
+def ask_parties[Result](
     run: RunState, question: Callable[[RemoteConnection], Coroutine[Any, Any, Result]]
 ) -> Result:
     """Return the result of a ``question`` that does not need the VRM of ``run``."""

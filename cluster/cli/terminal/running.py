@@ -83,7 +83,7 @@ def run(
         return fail(problem)
     except KeyboardInterrupt:
         return ExitCode.INTERRUPTED
-    except (BrokenPipeError, SystemExit):
+    except BrokenPipeError, SystemExit:
         # The reader of the output has gone, which typer turns into an exit.
         _leave_pipe()
         return ExitCode.DONE

@@ -115,7 +115,7 @@ def has_own_loads(source: Path) -> bool:
         if not (source.is_file() and is_workbook(source)):
             return False
         workbook = Workbook(source)
-    except (InvalidInput, OSError):
+    except InvalidInput, OSError:
         return False  # the import reports it
     return has_inventory(workbook) and has_loads_of_vms(workbook)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING
 
 from fusion.availability.platforms import NO_PLATFORM
 from fusion.base.names import format_names
@@ -244,7 +244,7 @@ class Manager:
         return "vCenter" if self.platform == "vsphere" else "the VRM"
 
 
-Entry: TypeAlias = Cluster | Host | Vm | Datastore
+type Entry = Cluster | Host | Vm | Datastore
 
 _NOUNS = {Cluster: "cluster", Host: "host", Vm: "VM", Datastore: "datastore"}
 _SECTIONS = {Cluster: "clusters", Host: "hosts", Vm: "vms", Datastore: "storage"}

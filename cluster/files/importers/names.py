@@ -6,7 +6,6 @@ import re
 import unicodedata
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from itertools import count
-from typing import TypeVar
 
 from cluster.files.importers.inventory import Datastore, Entry, ImportedInventory
 from fusion.base.valid_names import (
@@ -26,9 +25,6 @@ _LOCAL_ROOM = 8
 #: Unicode has only Latin letters, and signs that go with them, before this character.
 _FIRST_GREEK = "\u0370"
 
-Key = TypeVar("Key", bound=Hashable)
-Named = TypeVar("Named", bound=Entry)
-
 
 class Names:
     """Unique names with the characters that the datacenter file allows.
@@ -47,7 +43,7 @@ class Names:
         self._found: dict[Hashable, str] = {}
         self._last: dict[str, int] = {}  # numbers given to equal names
 
-    def keep_valid(self, written_by_key: Mapping[Key, str]) -> None:
+    def keep_valid[Key: Hashable](self, written_by_key: Mapping[Key, str]) -> None:
         """Give entries their own names, if these are valid, before any entry is renamed."""
         for key, written in written_by_key.items():
             name = self._spelled(written)
@@ -66,7 +62,7 @@ class Names:
             self._taken.add(self._found[key])
         return self._found[key]
 
-    def of_entries(self, entries: Sequence[Named]) -> dict[Named, str]:
+    def of_entries[Named: Entry](self, entries: Sequence[Named]) -> dict[Named, str]:
         """Return the name of each of ``entries``. The order of unequal names does not matter."""
         self.keep_valid({entry: entry.name for entry in entries})
         for entry in sorted(entries, key=lambda entry: entry.name):

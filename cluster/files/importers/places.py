@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TypeVar
 
 from cluster.files.importers.inventory import Datastore, Host, ImportedInventory
 from cluster.files.importers.names import is_same_host, short
@@ -28,8 +27,6 @@ _COLUMNS = Columns(
     required={},
 )
 _PAIRS = (("host", "rack"), ("host", "mhz"), ("datastore", "array"))
-
-Named = TypeVar("Named", Host, Datastore)
 
 
 def apply_places(path: Path, inventory: ImportedInventory, encoding: str | None) -> None:
@@ -70,7 +67,7 @@ def sheets_of(path: Path, encoding: str | None = None) -> Sequence[Sheet]:
     return [read_csv(path, encoding)]
 
 
-def _named(row: Row, key: str, entries: Sequence[Named]) -> list[Named]:
+def _named[Named: (Host, Datastore)](row: Row, key: str, entries: Sequence[Named]) -> list[Named]:
     """Return the entries that a row names, also without their domain."""
     written = row.text(key).casefold()
     if not written:

@@ -44,7 +44,7 @@ def read_jobs(text: str, source: str) -> list[Job]:
     """Return the jobs that are enabled. Raises ``InvalidInput``."""
     try:
         found = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         found = None
     if isinstance(found, dict):
         found = found.get("data")

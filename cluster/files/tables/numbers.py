@@ -50,7 +50,7 @@ def plain_numbers(
                 comments=None,
                 ndmin=2,
             )
-    except (ValueError, OSError):
+    except ValueError, OSError:
         return None
     return table if np.isfinite(table).all() else None
 

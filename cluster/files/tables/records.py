@@ -60,7 +60,7 @@ def cells_of(line: str, delimiter: str) -> list[str]:
     """Return the cells of one line."""
     try:
         return next(csv.reader([line.strip("\r\n")], delimiter=delimiter, skipinitialspace=True))
-    except (csv.Error, StopIteration):
+    except csv.Error, StopIteration:
         return []
 
 

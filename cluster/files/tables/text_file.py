@@ -121,7 +121,7 @@ def is_empty(path: Path) -> bool:
     return not beginning_of(path).strip()
 
 
-def _blocks(path: Path, most_bytes: int | None = None) -> Generator[bytes, None, None]:
+def _blocks(path: Path, most_bytes: int | None = None) -> Generator[bytes]:
     """Yield the content of a file, unpacked if it is gzipped."""
     with path.open("rb") as file:
         content = gzip.GzipFile(fileobj=file) if file.peek().startswith(_GZIP) else file
@@ -153,7 +153,7 @@ def _codec_name(encoding: str) -> str:
     """Return the codec for files in ``encoding`` without a mark. Raises ``InvalidInput``."""
     try:
         "".encode(encoding)  # unlike a look-up, this refuses codecs that are not for text
-    except (LookupError, ValueError):
+    except LookupError, ValueError:
         raise InvalidInput(
             f"--encoding: {encoding!r} is unknown; for example, cp1252 or latin-1"
         ) from None

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections import Counter
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -13,7 +12,7 @@ from numpy.typing import NDArray
 from fusion.spec import Constant, Trace, Workload
 
 #: Loads in per cent. Half the precision is enough, and half the memory.
-Samples: TypeAlias = NDArray[np.float32]
+type Samples = NDArray[np.float32]
 
 #: Corrections that several formats need.
 CLIPPED = "loads over 100 % count as 100 %"

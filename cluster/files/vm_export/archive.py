@@ -95,7 +95,7 @@ class ArchiveReader:
         found = self._stream.read(_TRAILER_BYTES)
         try:
             made_s = int(tarfile.TarInfo.frombuf(found[:_BLOCK], "ascii", "strict").mtime)
-        except (tarfile.TarError, ValueError):
+        except tarfile.TarError, ValueError:
             return False
         self._checksum = found[_BLOCK : _BLOCK + 64].decode("ascii", "replace")
         return found == _trailer(self._checksum, made_s)
@@ -122,7 +122,7 @@ class ArchiveReader:
             for member in members[:-1]:
                 if hashlib.sha256(self.read(member)).hexdigest() != checksums[member.name]:
                     return f"{member.name} is damaged"
-        except (InvalidInput, ValueError, LookupError):
+        except InvalidInput, ValueError, LookupError:
             pass
         return "it is damaged"
 
@@ -132,7 +132,7 @@ class ArchiveReader:
             self._stream.seek(at)
             try:
                 header = tarfile.TarInfo.frombuf(self._stream.read(_BLOCK), "utf-8", "strict")
-            except (tarfile.TarError, ValueError):
+            except tarfile.TarError, ValueError:
                 raise self.damage("it is damaged") from None
             yield Member(header.name, at + _BLOCK, header.size)
             at += _BLOCK + header.size + -header.size % _BLOCK

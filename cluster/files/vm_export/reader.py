@@ -6,7 +6,7 @@ import base64
 import json
 import zlib
 from collections.abc import Iterator
-from typing import BinaryIO, TypeVar
+from typing import BinaryIO
 
 from google.protobuf.json_format import ParseDict, ParseError
 from google.protobuf.message import DecodeError
@@ -20,8 +20,6 @@ from cluster.rpc.v1 import transfers_pb2 as pb
 MOST_BLOCKS, MOST_DATA_BYTES = 1024, 4 << 20
 
 _GZIP = 16 + zlib.MAX_WBITS
-
-_Message = TypeVar("_Message", pb.ExportedVm, pb.TransferEnd)
 
 
 class ExportFile:
@@ -58,7 +56,7 @@ class ExportFile:
         try:
             found = json.loads(self._archive.read(self._members[0]))
             its_format, version = found["format"], int(found["version"])
-        except (ValueError, TypeError, LookupError):
+        except ValueError, TypeError, LookupError:
             raise self._archive.damage("it doesn't specify a format version") from None
         if its_format != FORMAT or version > VERSION:
             raise self._archive.damage(
@@ -66,7 +64,9 @@ class ExportFile:
                 f"version supports up to {FORMAT} {VERSION}"
             )
 
-    def _message(self, name: str, message: _Message) -> _Message:
+    def _message[Message: (pb.ExportedVm, pb.TransferEnd)](
+        self, name: str, message: Message
+    ) -> Message:
         member = next((each for each in self._members if each.name == name), None)
         if member is None:
             raise self._archive.damage(f"{name} is missing")
@@ -85,7 +85,7 @@ class ExportFile:
                 offset, size_bytes, encoded = json.loads(line)
                 data = base64.b64decode(encoded, validate=True)
                 piece.blocks.blocks.add(offset=offset, size_bytes=size_bytes, data=data)
-            except (ValueError, TypeError):
+            except ValueError, TypeError:
                 raise self._archive.damage(
                     f"{member.name} has a line that isn't a valid block"
                 ) from None

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterable, Awaitable, Callable, Mapping, Sequenc
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import cached_property
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 from starlette.datastructures import Headers, QueryParams
@@ -31,9 +31,6 @@ VRM_PATIENCE_S = 30.0
 #: Attempts within that time. Each waits for a connection, so more mean that the VRM is sound.
 _ATTEMPTS = 5
 
-Row = TypeVar("Row")
-Reply = TypeVar("Reply")
-Stub = TypeVar("Stub")
 Json = dict[str, Any]
 
 
@@ -133,7 +130,7 @@ class Call:
     def vrm(self) -> VrmStub:
         return self.stub(VrmStub)
 
-    def stub(self, make: Callable[[grpc.aio.Channel], Stub]) -> Stub:
+    def stub[Stub](self, make: Callable[[grpc.aio.Channel], Stub]) -> Stub:
         """Return the stub of another service of the VRM, such as ``VmSnapshotsStub``."""
         stubs = self.context.stubs
         if make not in stubs:
@@ -141,7 +138,7 @@ class Call:
         found: Stub = stubs[make]
         return found
 
-    async def ask(self, method: Callable[..., Awaitable[Reply]], request: Any) -> Reply:
+    async def ask[Reply](self, method: Callable[..., Awaitable[Reply]], request: Any) -> Reply:
         """Return the VRM's answer. The frame converts errors into responses.
 
         While the VRM restarts, the request waits; one whose connection broke is repeated, which is
@@ -169,7 +166,7 @@ class Call:
             return False
         return answer.waited
 
-    async def collect(
+    async def collect[Reply](
         self, method: Callable[..., AsyncIterable[Reply]], request: Any
     ) -> list[Reply]:
         """Return all messages of an answer that is a stream, with the same patience."""
@@ -179,7 +176,7 @@ class Call:
 
         return await self._patiently(read)
 
-    async def _patiently(self, send: Callable[[dict[str, Any]], Awaitable[Reply]]) -> Reply:
+    async def _patiently[Reply](self, send: Callable[[dict[str, Any]], Awaitable[Reply]]) -> Reply:
         elapsed_s = self.context.settings.elapsed_s
         end_s, attempt = elapsed_s() + VRM_PATIENCE_S, 1
         while True:
@@ -197,7 +194,7 @@ class Call:
 
     # Response
 
-    def page(self, name: str, rows: Sequence[Row], view: Callable[[Row], Json]) -> Json:
+    def page[Row](self, name: str, rows: Sequence[Row], view: Callable[[Row], Json]) -> Json:
         """Return ``{"total": …, name: […]}`` with the page of ``rows`` that the client requests.
 
         Clients give ``limit`` and ``offset`` in the query or in the body. Without a limit, or with
@@ -205,7 +202,7 @@ class Call:
         """
         return {"total": len(rows), name: [view(row) for row in self.page_of(rows)]}
 
-    def page_of(self, rows: Sequence[Row]) -> Sequence[Row]:
+    def page_of[Row](self, rows: Sequence[Row]) -> Sequence[Row]:
         """Return the ``rows`` that are on the requested page."""
         limit, offset = self.page_bounds()
         return rows[offset : offset + limit] if limit else rows[offset:]

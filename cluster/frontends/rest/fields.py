@@ -76,7 +76,7 @@ class Fields:
             return None
         try:
             number = float(value) if isinstance(value, str | int | float) else math.nan
-        except (ValueError, OverflowError):
+        except ValueError, OverflowError:
             number = math.nan
         if not math.isfinite(number) or isinstance(value, bool):
             raise invalid(f"{self._place}{name}: expected a number")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 import grpc
 
@@ -12,13 +11,11 @@ from cluster.frontends.rest.labels import emulator_name, label_messages, labels_
 from cluster.frontends.rest.vm_config import with_possible_addresses
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 
-Reply = TypeVar("Reply")
-
 #: Reasons of the VRM to refuse a new object, among them that its name is taken.
 _REFUSALS = (grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.ALREADY_EXISTS)
 
 
-async def with_free_name(
+async def with_free_name[Reply](
     call: Call,
     shown: str,
     order: Callable[[str], Awaitable[Reply]],

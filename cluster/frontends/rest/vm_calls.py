@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable
-from typing import TypeAlias
 
 import grpc
 
@@ -18,7 +17,7 @@ MOST_CALLS = 4
 #: has at least the difference to answer, and then the whole time limit of a new call.
 LIMIT_S, USED_S = 20.0, 10.0
 
-_Call: TypeAlias = "grpc.aio.StreamStreamCall[vrm_pb2.ListVmsQuery, vrm_pb2.ListVmsAnswer]"
+type _Call = grpc.aio.StreamStreamCall[vrm_pb2.ListVmsQuery, vrm_pb2.ListVmsAnswer]
 
 
 class VmQueries:
@@ -58,7 +57,7 @@ async def _answer(call: _Call, query: vrm_pb2.ListVmsQuery) -> vrm_pb2.ListVmsAn
     try:
         await call.write(query)
         answer = await call.read()
-    except (grpc.aio.AioRpcError, asyncio.InvalidStateError):
+    except grpc.aio.AioRpcError, asyncio.InvalidStateError:
         return None
     except BaseException:
         call.cancel()  # the next query would get this answer

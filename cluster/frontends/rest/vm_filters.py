@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypeAlias
 
 from cluster.frontends.http.errors import invalid
 from cluster.frontends.identities import last_part, uuid_of
@@ -20,7 +19,7 @@ from cluster.rpc.v1 import clones_pb2, vrm_pb2
 from fusion.base.valid_names import composed
 from fusion.networks.switching.config import DEFAULT_GROUP
 
-Row: TypeAlias = vrm_pb2.Vm | clones_pb2.Template
+type Row = vrm_pb2.Vm | clones_pb2.Template
 
 
 def is_template(row: Row) -> bool:
@@ -155,7 +154,7 @@ async def _outside_groups(call: Call, rows: list[Row]) -> list[Row]:
     return [row for row in rows if not any(is_in(row.spec.name, rule.vms) for rule in rules)]
 
 
-Test: TypeAlias = Callable[[Row], bool]
+type Test = Callable[[Row], bool]
 
 
 def _by_name(call: Call, value: str) -> Test:

@@ -7,7 +7,6 @@ import threading
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import AbstractContextManager, nullcontext
-from typing import TypeVar
 
 import structlog
 
@@ -16,10 +15,8 @@ from cluster.live.actors.allocator import keep_freed_memory
 from cluster.runtime.role import Role
 from cluster.system.lifetime import exit_at_once
 
-R = TypeVar("R", bound=Role)
 
-
-def start_role(
+def start_role[R: Role](
     name: str,
     make: Callable[[], R],
     within: Callable[[], AbstractContextManager[object]] = nullcontext,

@@ -42,7 +42,7 @@ def place_of(wanted: str | None) -> Place:
     option = f"--console-address {wanted}"
     try:
         family, *_, found = socket.getaddrinfo(wanted, None, type=socket.SOCK_STREAM)[0]
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         raise InvalidInput(
             f"{option}: no such name or address; to listen on all addresses, use 0.0.0.0"
         ) from None

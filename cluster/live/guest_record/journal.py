@@ -75,7 +75,7 @@ def read_journal(file: Path) -> list[Entry]:
     try:
         content = file.read_bytes()
         header = None if content.startswith(SEALED) else Header.from_line(content[:HEADER_BYTES])
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return [RecordGap(-math.inf, math.inf, damaged)]
     lines = content.split(b"\n")[1:-1]  # a line without its end is still being written
     entries = _readable_entries(lines)

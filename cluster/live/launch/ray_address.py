@@ -67,7 +67,7 @@ def resolve(option: str | None) -> RayAddress | None:
         file = address_file()
         try:
             given = file.read_text(encoding="ascii").strip()
-        except (OSError, ValueError):
+        except OSError, ValueError:
             raise Refused(
                 f"{origin} is 'auto', but there is no record of a Ray cluster here ({file}); "
                 f"{_REMEDY}"

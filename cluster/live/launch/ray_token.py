@@ -59,7 +59,7 @@ def found() -> str:
     for file in filter(None, (os.environ.get(_TOKEN_FILE), f"{home}/.ray/auth_token")):
         try:
             first, *_ = [*Path(file).read_text(encoding="utf-8").splitlines(), ""]
-        except (OSError, ValueError):
+        except OSError, ValueError:
             continue
         if token := first.strip():
             return token

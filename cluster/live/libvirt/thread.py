@@ -6,9 +6,7 @@ import asyncio
 import threading
 from collections.abc import Coroutine
 from concurrent.futures import Future
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
 class SocketThread:
@@ -25,7 +23,7 @@ class SocketThread:
         self.loop.run_until_complete(self.loop.shutdown_asyncgens())
         self.loop.close()
 
-    def run(self, work: Coroutine[Any, Any, T]) -> Future[T]:
+    def run[T](self, work: Coroutine[Any, Any, T]) -> Future[T]:
         """Begin ``work`` in the thread."""
         return asyncio.run_coroutine_threadsafe(work, self.loop)
 

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Mapping
-from typing import Generic, TypeVar
-
-Entity = TypeVar("Entity", bound=Hashable)
 
 
-class FaultTotals(Generic[Entity]):
+class FaultTotals[Entity: Hashable]:
     """Totals by target; ``apply`` is called for every change, with 0 when the last fault ends."""
 
     def __init__(self, apply: Callable[[Entity, float], None]) -> None:

@@ -76,7 +76,7 @@ class Forwarder:
             if self._target:
                 answers, there = await self._connect()
                 await _first_end(_copy(reader, there), _copy(answers, writer))
-        except (OSError, asyncio.CancelledError):
+        except OSError, asyncio.CancelledError:
             writer.transport.abort()  # nobody answers there, or another one is active
         finally:
             self._open.discard(task)

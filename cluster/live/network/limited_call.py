@@ -64,7 +64,7 @@ class LimitedCall:
     async def _converted(self, step: Awaitable[Any]) -> Any:
         try:
             return await step
-        except (asyncio.CancelledError, asyncio.InvalidStateError):
+        except asyncio.CancelledError, asyncio.InvalidStateError:
             self._raise_if_late()
             raise
 

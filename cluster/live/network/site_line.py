@@ -69,7 +69,7 @@ class LinksWithSiteLine(ProcessLinks):
         """Return whether the other site has recorded a cut, which ends by its own clock."""
         try:
             run = read(self._folder.parent.parent / other / "run.json")
-        except (OSError, FusionError):
+        except OSError, FusionError:
             return False
         if self._other is None or self._other[0] != (run.folder, run.phase):
             self._other = (run.folder, run.phase), clock_of(run)

@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TypeVar
 
 from cluster.live.policies.messages import Answer, Balance, Loaded, Place, Start
 from cluster.live.policies.process import NoAnswer, PolicyProcess
@@ -20,8 +19,6 @@ from fusion.policy.balancing.state import ClusterState, Plan
 from fusion.policy.launch import place_initially
 from fusion.policy.placement import POLICIES, Decision, HostsSnapshot, PlacementRequest
 from fusion.spec import ClusterSpec
-
-T = TypeVar("T")
 
 #: Time limits by a ``ProcessStopwatch``: for VMs that start, up to 200 together, and for a plan;
 #: and for one VM.
@@ -135,7 +132,7 @@ class Decider:
         loaded = self.process.loaded
         return loaded is None or self.cluster.name in loaded.yielding
 
-    def _found(self, answer: Answer, kind: type[T], named: Sequence[str]) -> T:
+    def _found[T](self, answer: Answer, kind: type[T], named: Sequence[str]) -> T:
         self.report(answer.failure and sentence(answer.failure, named))
         assert isinstance(answer.found, kind)
         return answer.found

@@ -142,7 +142,7 @@ class PolicyProcess:
                 answer: Answer = pickle.loads(pipe.recv_bytes())
                 self._failures = 0
                 return Answer(answer.found, answer.failure or why)
-            except (EOFError, OSError):
+            except EOFError, OSError:
                 process.wait()
             except Exception:  # a policy has written to the pipe, or its objects are in the answer
                 self._end()
@@ -163,7 +163,7 @@ class PolicyProcess:
             try:
                 pipe.send(self._setup)
                 loaded: Loaded = pipe.recv()
-            except (EOFError, OSError):
+            except EOFError, OSError:
                 loaded = Loaded()
                 process.wait()
         if process.returncode is not None or loaded.mistake:

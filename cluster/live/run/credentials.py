@@ -71,7 +71,7 @@ def fingerprints_of(folder: Path) -> list[Fingerprint]:
     try:
         rows = json.loads((folder / _FINGERPRINTS).read_bytes())
         return [Fingerprint(int(a), int(b), str(c), str(d)) for a, b, c, d in rows]
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return []
 
 

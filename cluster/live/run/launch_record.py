@@ -42,5 +42,5 @@ def launch_record(run: Path) -> LaunchRecord:
             tuple(tree["warnings"]),
             int(tree["alarm_revision"]),
         )
-    except (OSError, ValueError, LookupError, TypeError):
+    except OSError, ValueError, LookupError, TypeError:
         return LaunchRecord()

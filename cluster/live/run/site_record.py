@@ -33,7 +33,7 @@ def site_record(folder: str | Path) -> SiteRecord:
     """Return the record of the run in ``folder``."""
     try:
         return SiteRecord(**json.loads(read_bytes(Path(folder) / _FILE)))
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         return SiteRecord()
 
 

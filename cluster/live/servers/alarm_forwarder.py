@@ -100,7 +100,7 @@ def _last(sent: Path) -> int:
     """Return the revision in a file; 0 without one, or if it is damaged: all is sent again."""
     try:
         return int(sent.read_text(encoding="ascii"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return 0
 
 

@@ -51,7 +51,7 @@ def _is_accepted(file: Path) -> bool:
     try:
         certificate = x509.load_pem_x509_certificate(file.read_bytes())
         purpose = certificate.extensions.get_extension_for_class(x509.ExtendedKeyUsage).value
-    except (OSError, ValueError, x509.ExtensionNotFound):
+    except OSError, ValueError, x509.ExtensionNotFound:
         return False
     begin, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
     return purpose == _PURPOSE and begin <= datetime.now(UTC) < end and end - begin <= _VALID

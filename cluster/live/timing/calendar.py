@@ -103,5 +103,5 @@ def calendar_of(run: Path, launched_at: float, speed: float) -> Calendar:
     """Return the calendar of the run in a folder. One without a keeper ran at a constant speed."""
     try:
         return Calendar.of(TimePage(run))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return Calendar([(launched_at, 0.0)], speed)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from operator import attrgetter
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import grpc
 
@@ -51,10 +51,8 @@ class Reply(Protocol):
     def epoch(self) -> int: ...
 
 
-R = TypeVar("R", bound=Reply)
-
 #: Method of a guest's service.
-Method = Callable[[GuestStub], "grpc.aio.UnaryUnaryMultiCallable[Any, R]"]
+type Method[R: Reply] = Callable[[GuestStub], grpc.aio.UnaryUnaryMultiCallable[Any, R]]
 
 _APPEND: Method[pb.AppendReply] = attrgetter("Append")
 _READ_LEDGER: Method[pb.ReadLedgerReply] = attrgetter("ReadLedger")
@@ -164,7 +162,7 @@ class GuestClient:
         """Read the entries of a client in the ledger of ``request.vm``, like ``append``."""
         return self._answer(_READ_LEDGER, request, time_limit_s)
 
-    async def _answer(
+    async def _answer[R: Reply](
         self,
         method: Method[R],
         request: Any,
@@ -229,7 +227,7 @@ class GuestClient:
             return None
         return known
 
-    async def _attempt(
+    async def _attempt[R: Reply](
         self, vm: str, location: VmLocation, method: Method[R], request: Any, until_s: float
     ) -> R:
         request.vm = vm_id(location.vm_number)

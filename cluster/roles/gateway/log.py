@@ -7,7 +7,7 @@ import sqlite3
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 
@@ -80,11 +80,11 @@ _WRITTEN = np.dtype([*ATTEMPT.descr[:-1], ("durable", np.int8)])
 _AT_ONCE = 100
 
 #: Attempt, with its fields in the order of ``ATTEMPT``.
-Row: TypeAlias = tuple[int, int, int, int, float, float, int, int, bool]
+type Row = tuple[int, int, int, int, float, float, int, int, bool]
 
 #: Attempt that is not sent because its outcome is sure: its client, the numbers of VM and entry,
 #: outcome, epoch and latency.
-ElidedAttempt: TypeAlias = tuple[int, int, int, int, int, float]
+type ElidedAttempt = tuple[int, int, int, int, int, float]
 
 
 class FollowedGroup(NamedTuple):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Generic, TypeVar
 
 import grpc
 
@@ -21,8 +20,6 @@ AGAIN_S = 0.25
 LOCATE_S = 5.0
 #: Time for which a member that did not answer is not the first to be called, in mode together.
 AVOID_S = 5.0
-
-R = TypeVar("R")
 
 
 class MemberCalls:
@@ -62,7 +59,7 @@ class MemberCalls:
 
         return await self._first_answer(call, time_limit_s)
 
-    async def _first_answer(
+    async def _first_answer[R](
         self, call: Callable[[str, float], Awaitable[R]], time_limit_s: float
     ) -> R:
         now_s, members = self._clock.now(), self._client.members
@@ -87,7 +84,7 @@ class MemberCalls:
         return next((vm for vm in others if now_s >= self._avoided_until_s[vm]), self._last)
 
 
-class _Race(Generic[R]):
+class _Race[R]:
     """Calls to members until one answers, or until ``until_s``."""
 
     def __init__(self, call: Callable[[str, float], Awaitable[R]], clock: Clock, until_s: float):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Awaitable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.roles.gateway.added_clients import AddedClients
 from cluster.roles.gateway.clients import (
@@ -32,8 +32,6 @@ TIME_LIMIT_S = 10.0
 LEDGER_SHARE = 0.8
 
 PERCENTS = (50, 95, 99)
-
-R = TypeVar("R")
 
 
 class GatewayService(GatewayServicer):
@@ -218,7 +216,7 @@ def _time_limit_s(context: Any) -> float:
     return TIME_LIMIT_S if left_s is None else left_s
 
 
-async def _forward(answer: Awaitable[tuple[VmLocation, R]], context: Any) -> R:
+async def _forward[R](answer: Awaitable[tuple[VmLocation, R]], context: Any) -> R:
     try:
         _, reply = await answer
     except GuestUnavailable as failure:

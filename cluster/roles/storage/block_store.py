@@ -7,7 +7,6 @@ import sqlite3
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter
-from typing import TypeAlias
 
 from cluster.roles.storage.write_batch import WriteBatch
 from fusion.vms.guest.block_ranges import BlockRange, StoredBlock, fold, join
@@ -23,10 +22,10 @@ CREATE TABLE block_ranges (
 FOLD_EVERY = 256
 
 #: Number of a VM, and the position of a volume or a layer among those of the VM.
-Where: TypeAlias = tuple[int, int]
+type Where = tuple[int, int]
 #: A block as a row of its table.
-BlockRow: TypeAlias = tuple[int, int, int, int, bytes | bytearray]
-Piece: TypeAlias = StoredBlock | BlockRange
+type BlockRow = tuple[int, int, int, int, bytes | bytearray]
+type Piece = StoredBlock | BlockRange
 
 _TABLES = ("blocks", "block_ranges")
 _AT = "WHERE vm = ? AND position = ?"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 from cluster.rpc.errors import Silent
 from fusion.errors import Refused
@@ -14,8 +14,7 @@ from fusion.storage.volumes import Volume, Volumes
 if TYPE_CHECKING:  # few datacenters have pools
     from cluster.roles.storage.pools.keeper import PoolKeeper
 
-Result = TypeVar("Result")
-Work = Callable[[], Result]
+type Work[Result] = Callable[[], Result]
 
 
 class VolumeGate:
@@ -30,23 +29,25 @@ class VolumeGate:
         self._volumes = volumes
         self.keeper = keeper
 
-    def for_guest(self, vm_number: int, index: int, work: Work[Result]) -> Work[Result]:
+    def for_guest[Result](self, vm_number: int, index: int, work: Work[Result]) -> Work[Result]:
         if self.keeper is None:
             return work
         return self._guarded([self._volumes.get(vm_number, index)], work, is_copy=False)
 
-    def for_vm(
+    def for_vm[Result](
         self, vm_number: int, indexes: Sequence[int], work: Work[Result], to: str = ""
     ) -> Work[Result]:
         """Guard a copy of volumes of a VM, by default of all, perhaps ``to`` another datastore."""
         named = [self._volumes.get(vm_number, index) for index in indexes]
         return self._guarded(named or self._volumes.of_vm(vm_number), work, to)
 
-    def for_image(self, vm_number: int, work: Work[Result]) -> Work[Result]:
+    def for_image[Result](self, vm_number: int, work: Work[Result]) -> Work[Result]:
         """Guard a transfer of a memory image, which lies with the first volume of its VM."""
         return self._guarded(self._volumes.of_vm(vm_number)[:1], work)
 
-    def for_volume(self, volume_id: VolumeId, work: Work[Result], to: str = "") -> Work[Result]:
+    def for_volume[Result](
+        self, volume_id: VolumeId, work: Work[Result], to: str = ""
+    ) -> Work[Result]:
         return self._guarded([self._volumes.known(volume_id)], work, to)
 
     def waits(self, vm_number: int, index: int) -> bool:
@@ -63,7 +64,7 @@ class VolumeGate:
         stalled = (it for it in volumes if self.keeper.unserved.get(it.id) is Condition.STALLED)
         return max((pools[it.disk.datastore].stall_left_s(str(it.id)) for it in stalled), default=0)
 
-    def _guarded(
+    def _guarded[Result](
         self,
         volumes: Sequence[Volume | None],
         work: Work[Result],

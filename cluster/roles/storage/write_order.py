@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import NamedTuple, TypeVar, cast
+from typing import NamedTuple, cast
 
 from cluster.roles.storage.store import Write
 from fusion.errors import FusionError, Refused, ReservationConflict
 from fusion.vms.states import vm_id
-
-Answer = TypeVar("Answer")
 
 
 class Sender(NamedTuple):
@@ -69,7 +67,7 @@ class MemberOrder:
     def __init__(self) -> None:
         self._last: dict[tuple[int, int], _Answered] = {}  # by VM and index
 
-    def once(self, sender: Sender, request: object, act: Callable[[], Answer]) -> Answer:
+    def once[Answer](self, sender: Sender, request: object, act: Callable[[], Answer]) -> Answer:
         """Return the result of ``act``, or the one that an equal ``request`` of this order had.
 
         Raises ``FusionError`` for a lower order, which voids no copy, and the errors of ``act``.

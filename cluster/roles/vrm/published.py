@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 import grpc
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
@@ -11,8 +11,6 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 from cluster.rpc.services import Services
 from cluster.rpc.wrapped_server import Wrap, WrappedServer
 from cluster.telemetry.metrics.vrm import Render, Series
-
-T = TypeVar("T")
 
 
 class Published(Services):
@@ -38,7 +36,7 @@ class Published(Services):
         """Declare a metric that only grows."""
         self.metrics(read, Series(CounterMetricFamily, name, text, labels).render)
 
-    def metrics(self, read: Callable[[], T], render: Callable[[str, T], Any]) -> None:
+    def metrics[T](self, read: Callable[[], T], render: Callable[[str, T], Any]) -> None:
         """Declare metrics that ``render`` makes, in another thread, of what ``read`` returned."""
         self._metrics.append((render, read))
 

@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Callable, Coroutine, Mapping
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn
 
 import grpc
 
 from cluster.simulated.network.serving import Handlers
-
-T = TypeVar("T")
 
 #: Functions that answer in place of handlers that would ask others, by the full name of the method.
 Replaced = Mapping[str, Callable[[Any], Any]]
@@ -68,7 +66,7 @@ class DirectChannel(grpc.aio.Channel):
     async def channel_ready(self) -> None: ...
 
 
-def at_once(work: Coroutine[Any, Any, T]) -> T:
+def at_once[T](work: Coroutine[Any, Any, T]) -> T:
     """Return the result of ``work``, which must not wait for anything."""
     try:
         while work.send(None) is None:  # it only lets other tasks run

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
-from typing import TypeVar
 
 import grpc
 
@@ -30,9 +29,6 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.errors import FusionError
 from fusion.storage.catalog import Catalog
 from fusion.storage.reservations import Reservation
-
-Request = TypeVar("Request")
-Reply = TypeVar("Reply")
 
 #: Methods that read the space of local datastores.
 _PLANS = ("/fusion.v1.Vrm/PlanMigration", "/fusion.v1.RollingMaintenance/PlanRoll")
@@ -101,7 +97,9 @@ class ArrayAnswers:
         wanted = (each for each in answer.datastores if each.name in (request.names or known))
         return vrm_pb2.ListDatastoresAnswer(datastores=wanted)
 
-    def _plan(self, method: Callable[[Request], Awaitable[Reply]], request: Request) -> Reply:
+    def _plan[Request, Reply](
+        self, method: Callable[[Request], Awaitable[Reply]], request: Request
+    ) -> Reply:
         vrm = self._world.vrm_facts
         if vrm is None:
             return _answer(method, request)
@@ -186,7 +184,9 @@ class ArrayAnswers:
         return service.listed(vm, uses)
 
 
-def _answer(method: Callable[[Request], Awaitable[Reply]], request: Request) -> Reply:
+def _answer[Request, Reply](
+    method: Callable[[Request], Awaitable[Reply]], request: Request
+) -> Reply:
     async def call() -> Reply:
         return await method(request)
 

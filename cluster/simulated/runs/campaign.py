@@ -7,10 +7,10 @@ from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Generic, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from cluster.simulated.runs.failure import RunFailure
-from cluster.simulated.runs.workers import Outcome, Request, Workers
+from cluster.simulated.runs.workers import Workers
 
 if TYPE_CHECKING:
     from cluster.simulated.runs.outcome import RunOutcome
@@ -27,7 +27,7 @@ class Nodes(Protocol):
     def jobs(self) -> int:
         """Processes of all of them together."""
 
-    def outcomes(
+    def outcomes[Outcome](
         self, campaign: Campaign[Any, Outcome], interrupted: Callable[[], bool]
     ) -> Iterator[Outcome]:
         """Yield the outcome of every seed, as they end, until ``interrupted`` is true."""
@@ -50,7 +50,7 @@ def lost_run(seed: int, failure: RunFailure) -> RunOutcome:
 
 
 @dataclass(slots=True)
-class Campaign(Generic[Request, Outcome]):
+class Campaign[Request, Outcome]:
     """Runs ``request_of`` every seed; ``work`` is the function that a worker applies to it.
 
     Workers receive both functions once, and then only seeds, so that the data that all seeds have

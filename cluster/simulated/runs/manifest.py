@@ -149,7 +149,7 @@ def _digests(folder: Path) -> dict[float, str]:
         return {}
     except OSError as error:
         raise InvalidInput(f"{path.name} cannot be read: {error.strerror}") from None
-    except (ValueError, StopIteration, csv.Error):
+    except ValueError, StopIteration, csv.Error:
         raise InvalidInput(
             f"{path.name} is damaged; without it, only the end is compared"
         ) from None
@@ -158,7 +158,7 @@ def _digests(folder: Path) -> dict[float, str]:
 def _tree(path: Path) -> dict[str, Any]:
     try:
         tree = json.loads(path.read_text(encoding="utf-8"))
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         raise InvalidInput(
             f"{path.parent}: not a recorded run ({MANIFEST} is missing); record one with fusion "
             "sim --out"

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 
 class _Numbered(Protocol):
     @property
     def number(self) -> int: ...
-
-
-Record = TypeVar("Record", bound=_Numbered)
 
 
 class NewRecords:
@@ -20,7 +17,7 @@ class NewRecords:
     def __init__(self) -> None:
         self._known: set[int] = set()
 
-    def among(self, records: Iterable[Record]) -> list[Record]:
+    def among[Record: _Numbered](self, records: Iterable[Record]) -> list[Record]:
         """Return the ``records`` that the last call did not have."""
         by_number = {record.number: record for record in records}
         known, self._known = self._known, set(by_number)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
-from typing import Any, TypeAlias
+from typing import Any
 
 import grpc
 
@@ -28,7 +28,7 @@ ANSWER_S = 0.1
 _PAUSED_WAIT_S = 0.9 * ANSWER_S
 
 #: A message, the failure of a call, or None for its regular end.
-Answer: TypeAlias = "bytes | grpc.aio.AioRpcError | None"
+type Answer = bytes | grpc.aio.AioRpcError | None
 
 
 class OutsideCalls:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from prometheus_client.registry import Collector
 
@@ -20,8 +20,6 @@ from cluster.telemetry.metrics.outages import OutageFigures, OutageMetrics
 from fusion.base.time_status import TimeStatus
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.hosts.states import HostState
-
-R = TypeVar("R")
 
 #: Returns the name of the experiment that runs now; empty if none does.
 RunningName = Callable[[], str]
@@ -144,7 +142,7 @@ class SiteTargets:
             of_role = served if process is pair.active else ()
             yield name, [*own, *of_role] if _answers(process) else None
 
-    def _collectors(
+    def _collectors[R](
         self, name: str, role: R | None, make: Callable[[R], Sequence[Collector]]
     ) -> Sequence[Collector]:
         """Return the collectors of ``role``, which are made once for each incarnation."""

@@ -20,14 +20,12 @@ from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iter
 from contextlib import nullcontext
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
-from typing import Any, NoReturn, TypeVar, final
+from typing import Any, NoReturn, final
 
 from cluster.runtime.embedding import is_embedded
 from cluster.runtime.hooks import Event
 from cluster.simulated.time.guard import Guard
 from cluster.simulated.time.party import IMMEDIATE, NO_PARTY, PARTY, Party
-
-T = TypeVar("T")
 
 #: A callback, its arguments and its context.
 ScheduledCall = tuple[Callable[..., object], Sequence[Any], Context]
@@ -194,7 +192,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
     def create_future(self) -> asyncio.Future[Any]:
         return asyncio.Future(loop=self)
 
-    def create_task(
+    def create_task[T](
         self,
         coro: Generator[Any, None, T] | Coroutine[Any, Any, T],
         *,
@@ -315,7 +313,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
                         context.run(callback, args[0])
                     else:
                         context.run(callback, *args)
-                except (SystemExit, KeyboardInterrupt):
+                except SystemExit, KeyboardInterrupt:
                     raise
                 except BaseException as error:
                     self._report_exception(step, error)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sqlite3
 from collections.abc import Callable, Sequence
 from contextlib import closing
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from cluster.roles.active_standby.gate import Gate
 from cluster.roles.active_standby.gated_seams import GatedNetwork
@@ -21,13 +21,13 @@ from fusion.errors import FusionError
 from fusion.policy import active_standby
 from fusion.policy.active_standby import PairRole, Term
 
-R = TypeVar("R", bound=ActiveRole)
-
 #: Makes the role in a process. Its messages wait at the gate, and the function gets its database.
-MakeGatedRole = Callable[[SimulatedProcess, Network, Gate, Callable[[LoggedStore], None]], R]
+type MakeGatedRole[R: ActiveRole] = Callable[
+    [SimulatedProcess, Network, Gate, Callable[[LoggedStore], None]], R
+]
 
 #: Gets the role that has become active with its process, and ``None`` when that has ended.
-Changed = Callable[[R | None, SimulatedProcess | None], None]
+type Changed[R: ActiveRole] = Callable[[R | None, SimulatedProcess | None], None]
 
 
 class LostRecords(NamedTuple):
@@ -45,7 +45,7 @@ class LostRecords(NamedTuple):
         )
 
 
-class SimulatedPair(Generic[R]):
+class SimulatedPair[R: ActiveRole]:
     """Both nodes of a pair, whose ``witness`` has a durable record.
 
     ``active`` is the process whose role became active last, unless that has lost it since. It lacks

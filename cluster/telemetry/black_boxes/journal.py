@@ -6,14 +6,13 @@ import struct
 import zlib
 from collections.abc import Collection, Sequence
 from enum import StrEnum
-from typing import TypeAlias
 
 from google.protobuf.message import DecodeError, Message
 
 from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy, BlackBoxJournal
 from fusion.errors import InvalidInput
 
-Journal: TypeAlias = BlackBoxJournal
+Journal = BlackBoxJournal
 
 #: Seconds for which a host ran that its file has, and that each renewal has.
 FILE_S, RENEWAL_S = 60.0, 10.0

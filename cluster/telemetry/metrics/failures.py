@@ -5,9 +5,6 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Iterable, Iterator
 from traceback import walk_tb
-from typing import TypeVar
-
-T = TypeVar("T")
 
 # Not structlog, whose lines a simulation suppresses, or adds to the record of its run.
 log = logging.getLogger(__name__)
@@ -17,7 +14,7 @@ class ScrapeDropped(ConnectionAbortedError):
     """A scrape gets no answer on purpose, since its party hangs or has ended."""
 
 
-def collect_all(parts: Iterable[Callable[[], Iterable[T]]]) -> Iterator[T]:
+def collect_all[T](parts: Iterable[Callable[[], Iterable[T]]]) -> Iterator[T]:
     """Yield the results of all ``parts``, and only then raise the failures of some, as a group."""
     failures: list[Exception] = []
     for part in parts:
@@ -44,7 +41,7 @@ class CollectorGuard:
         """Descriptions of the failures so far."""
         return list(self._logged.values())
 
-    def collect(self, parts: Iterable[Callable[[], Iterable[T]]]) -> Iterator[T]:
+    def collect[T](self, parts: Iterable[Callable[[], Iterable[T]]]) -> Iterator[T]:
         """Yield the results of all ``parts``; of one that fails, those before its failure."""
         try:
             yield from collect_all(parts)

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
@@ -29,11 +29,9 @@ from fusion.spec import HostSpec
 from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.states import VmState, vm_id
 
-Columns = TypeVar("Columns")
-
 
 @dataclass(frozen=True, slots=True)
-class Series(Generic[Columns]):
+class Series[Columns]:
     """One metric, with a sample for every host (or VM) from a column of the view."""
 
     name: str

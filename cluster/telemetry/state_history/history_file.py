@@ -153,7 +153,7 @@ class HistoryFile:
             expected = sum(int(size) for *_, size in found["chunks"])
             missing = {"about", "tables", "logs", "facts", "counts"} - found.keys()
             there = self._frames.stat().st_size
-        except (KeyError, TypeError, ValueError):
+        except KeyError, TypeError, ValueError:
             raise InvalidInput(f"{path} is damaged: its frame list is incomplete") from None
         except OSError as error:
             raise InvalidInput(f"{self._frames} cannot be read: {error.strerror}") from None
@@ -184,6 +184,6 @@ def summary_of(folder: Path) -> dict[str, Any] | None:
         with (folder / TABLES).open(encoding="utf-8") as file:
             begin = file.read(4096)
         found, _ = json.JSONDecoder().raw_decode(begin, begin.index('"summary":') + 10)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return found if isinstance(found, dict) else None

@@ -22,7 +22,7 @@ def is_experiment(source: str) -> bool:
         return False
     try:
         tree, _ = document.parse(read_text(Path(source), MAX_FILE_BYTES), source)
-    except (InvalidInput, OSError):  # reported when the file is loaded
+    except InvalidInput, OSError:  # reported when the file is loaded
         return False
     if not isinstance(tree, dict):
         return False

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 import grpc
 
@@ -14,10 +13,8 @@ from fusion.errors import FusionError
 
 PATIENCE_S = 60.0
 
-R = TypeVar("R")
 
-
-async def retry_until_answered(call: Callable[[], Awaitable[R]], clock: Clock) -> R:
+async def retry_until_answered[R](call: Callable[[], Awaitable[R]], clock: Clock) -> R:
     """Return the response to ``call``, which is repeated while the party does not respond.
 
     Raises ``FusionError`` after ``PATIENCE_S``.

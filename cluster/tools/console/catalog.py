@@ -40,7 +40,7 @@ def read(folder: Path) -> Recording:
     try:
         document = with_takeovers(with_programs(run.document, folder))
         run.document = _with_domain(with_health(document))
-    except (AttributeError, LookupError, TypeError, ValueError):
+    except AttributeError, LookupError, TypeError, ValueError:
         raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None
     return run
 

@@ -32,7 +32,7 @@ def read_document(body: bytes) -> dict[str, Any]:
         raise InvalidInput(f"the document is too long; the limit is {LONGEST_BYTES} bytes")
     try:
         found = json.loads(body)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise InvalidInput(
             'not valid JSON; expected something like {"do": "vm.start", "vm": "web-01"}'
         ) from None

@@ -40,6 +40,6 @@ class LiveParties:
                     self._closing = asyncio.create_task(self._other[1].close())
                 network = network_beside(run)
                 self._other = run, network, network.channel(VRM)
-        except (FusionError, OSError):
+        except FusionError, OSError:
             return None
         return self._other[2]

@@ -246,7 +246,7 @@ def _configuration(folder: Path) -> dict[str, Any]:
     try:
         found = json.loads((folder / "manifest.json").read_text("utf-8-sig"))["configuration"]
         found["hosts"][0]["rack"], found["vms"]
-    except (OSError, ValueError, LookupError, TypeError):
+    except OSError, ValueError, LookupError, TypeError:
         return {}
     return dict(found)
 
@@ -255,7 +255,7 @@ def _marks_formulas(folder: Path) -> bool:
     """Return whether texts have an added apostrophe: not in records without a hash of the code."""
     try:
         return "code" in json.loads((folder / "manifest.json").read_bytes())
-    except (OSError, ValueError, TypeError):  # the run goes on
+    except OSError, ValueError, TypeError:  # the run goes on
         return True
 
 

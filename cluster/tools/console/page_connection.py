@@ -9,7 +9,7 @@ from typing import Any
 
 import grpc
 
-from cluster.api.connection import Connection, Result
+from cluster.api.connection import Connection
 from cluster.api.deployment import Deployment
 from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
 from cluster.runtime.faults import FaultControl
@@ -60,7 +60,7 @@ class PageConnection(Connection):
         """Return the page's own mark, so that an order is carried out once if it comes again."""
         return self._request
 
-    async def call(
+    async def call[Result](
         self, method: Callable[..., Awaitable[Result]], request: Any, limit_s: float = 0.0
     ) -> Result:
         """Return the answer to ``request``. Raises ``Away`` if there is none in time."""

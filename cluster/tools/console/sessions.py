@@ -79,6 +79,6 @@ def _stored(file: Path) -> dict[str, dict[str, str]]:
     """Return the sessions in ``file``; none if it is damaged: users log in again."""
     try:
         entries: dict[str, dict[str, str]] = json.loads(file.read_bytes())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return {}
     return entries

@@ -27,6 +27,6 @@ def _position(node: Path) -> tuple[int, bool]:
     try:
         with closing(sqlite3.connect(f"{file.absolute().as_uri()}?mode=ro", uri=True)) as store:
             role, term = store.execute("SELECT role, term FROM seat").fetchone()
-    except (sqlite3.Error, TypeError):  # it has lost its store, and not joined yet
+    except sqlite3.Error, TypeError:  # it has lost its store, and not joined yet
         return 0, False
     return term, PairRole(role) in ACTIVE

@@ -89,7 +89,7 @@ def kept_replay(workspace: Workspace) -> Replay | None:
         sizes = {name: (data / name).stat().st_size for name in tree["files"]}
         firings = [FirstFiring(**each) for each in tree["replay"].pop("first_fired")]
         return Replay(**tree["replay"], first_fired=firings) if sizes == tree["files"] else None
-    except (OSError, ValueError, LookupError, TypeError):
+    except OSError, ValueError, LookupError, TypeError:
         return None
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from itertools import takewhile
-from typing import ParamSpec
 
 import numpy as np
 
@@ -16,8 +15,6 @@ from cluster.telemetry.metrics.failures import CollectorGuard
 from cluster.tools.observe import remote_write
 from cluster.tools.observe.grid import ScrapeGrid
 from cluster.tools.observe.skipped_scrapes import Course, Scrape, SkippedScrapes, course_of
-
-P = ParamSpec("P")
 
 #: Samples that are sent together. The labels of a series are sent once for each batch.
 _BATCH_SAMPLES = 2_000_000
@@ -67,7 +64,7 @@ class Scraper:
             world.skipping.follow(lambda skip: self._try(self._begin_skip, world, skip))
         self._try(self._observe, world)
 
-    def _try(self, work: Callable[P, None], *arguments: P.args, **options: P.kwargs) -> None:
+    def _try[**P](self, work: Callable[P, None], *arguments: P.args, **options: P.kwargs) -> None:
         if self.failure is not None or self.scrapes == self._grid.count:
             return
         try:

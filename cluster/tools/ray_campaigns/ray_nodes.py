@@ -17,7 +17,6 @@ from cluster.live.launch import ray_address
 from cluster.runtime.policies import files as policy_files
 from cluster.simulated.runs.campaign import POLL_S, Campaign
 from cluster.simulated.runs.failure import RunFailure
-from cluster.simulated.runs.workers import Outcome
 from cluster.tools.ray_campaigns import written_files
 from cluster.tools.ray_campaigns.assignments import Assignments
 from cluster.tools.ray_campaigns.code_version import code_version
@@ -59,7 +58,7 @@ def ray_nodes(
         pipe.send(Join(where, code_version()))
         try:
             joined = pipe.recv()
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             joined = Joined((), "the connection was lost")
         assert joined is not None
         if joined.problem:
@@ -108,7 +107,7 @@ class RayNodes:
     def jobs(self) -> int:
         return sum(node.jobs for node in self._nodes.values())
 
-    def outcomes(
+    def outcomes[Outcome](
         self, campaign: Campaign[Any, Outcome], interrupted: Callable[[], bool]
     ) -> Iterator[Outcome]:
         """Yield the outcomes of ``campaign``; those that no node is left for come from here."""
@@ -118,7 +117,7 @@ class RayNodes:
             self._nodes.clear()  # a message may have been read in part
             raise
 
-    def _outcomes(
+    def _outcomes[Outcome](
         self, campaign: Campaign[Any, Outcome], interrupted: Callable[[], bool]
     ) -> Iterator[Outcome]:
         self._round += 1
@@ -170,7 +169,7 @@ class RayNodes:
             while self._pipe.poll(within_s):
                 yield self._pipe.recv()
                 within_s = 0.0
-        except (EOFError, ConnectionError):
+        except EOFError, ConnectionError:
             for node in list(self._nodes):
                 yield Gone(node, "the connection to the cluster was lost")
 
@@ -180,7 +179,7 @@ class RayNodes:
             assigned.drop(message.node)
             self._warn(f"continuing without node {node.info.name}: {message.reason}")
 
-    def _ended(
+    def _ended[Outcome](
         self, message: FromNode, campaign: Campaign[Any, Outcome], assigned: Assignments
     ) -> Iterator[Outcome]:
         """Yield the outcome in ``message`` if it is the first one of its seed."""
@@ -207,7 +206,7 @@ def _task(campaign: Campaign[Any, Any]) -> bytes:
     )
 
 
-def _outcome(seed: int, found: Any, campaign: Campaign[Any, Outcome]) -> Outcome:
+def _outcome[Outcome](seed: int, found: Any, campaign: Campaign[Any, Outcome]) -> Outcome:
     if isinstance(found, RunFailure):
         return campaign.lost(seed, found)
     if not isinstance(found, WithFiles):

@@ -30,7 +30,7 @@ def try_candidates(
     jobs: int,
     watcher: TrialsWatcher = lambda _: None,
     interrupted: Callable[[], bool] = never_interrupted,
-) -> Generator[tuple[int, Trial], None, None]:
+) -> Generator[tuple[int, Trial]]:
     """Yield the place of each candidate and its trial, as they end, until ``interrupted`` is true.
 
     Closing the iterator ends the workers.

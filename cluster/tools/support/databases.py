@@ -70,5 +70,5 @@ def node_state_of(node: Path) -> tuple[int, bool]:
             role, term = store.execute("SELECT role, term FROM seat").fetchone()
         # A node that arms its standby gives it the next term before it has that itself.
         return int(term) + (role == PairRole.ARMING), role in ACTIVE
-    except (sqlite3.Error, OSError, TypeError, ValueError):
+    except sqlite3.Error, OSError, TypeError, ValueError:
         return 0, False

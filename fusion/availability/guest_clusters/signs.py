@@ -42,7 +42,7 @@ class Sign(NamedTuple):
         try:
             name, vm, host, epoch, order, takeovers = json.loads(data)
             return Sign(str(name), int(vm), str(host), int(epoch), int(order), int(takeovers))
-        except (ValueError, TypeError):
+        except ValueError, TypeError:
             return None
 
 

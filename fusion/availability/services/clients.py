@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from fusion.availability.services.client_names import MARK
 from fusion.availability.services.spec import ServiceSpec
@@ -28,10 +28,7 @@ class Named(Protocol):
     def name(self) -> str: ...
 
 
-N = TypeVar("N", bound=Named)
-
-
-def own_clients(clients: Sequence[N]) -> Sequence[N]:
+def own_clients[N: Named](clients: Sequence[N]) -> Sequence[N]:
     """Return the ``clients`` that the datacenter file has, or all if there are none.
 
     So the figures of clients stay the same when a file gets services.

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
-from typing import TypeAlias
 
 import numpy as np
 
@@ -26,11 +25,11 @@ ROUNDING = 1e-9
 
 #: VMs from an instant on ``[N]``: demand, use, accumulated use, waiting vCPUs (``None``: none), and
 #: accumulated waiting time.
-VmsForeseen: TypeAlias = tuple[Floats, Floats, Floats, Floats | None, Floats]
+type VmsForeseen = tuple[Floats, Floats, Floats, Floats | None, Floats]
 #: Hosts from an instant on ``[H]``: demand, use, accumulated use, and whether their VMs get less
 #: than they reserved.
-HostsForeseen: TypeAlias = tuple[Floats, Floats, Floats, Bools]
-Foreseen: TypeAlias = tuple[float, VmsForeseen, HostsForeseen]
+type HostsForeseen = tuple[Floats, Floats, Floats, Bools]
+type Foreseen = tuple[float, VmsForeseen, HostsForeseen]
 NOTHING: Iterator[Foreseen] = iter(())
 
 

@@ -10,7 +10,6 @@ import copy
 import hashlib
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import TypeAlias
 
 import numpy as np
 
@@ -188,7 +187,7 @@ class GuestRam:
 
 
 #: Integers, as a message has them or as an array.
-Column: TypeAlias = Sequence[int] | Ints
+type Column = Sequence[int] | Ints
 
 
 class ReceivedRam:

@@ -47,7 +47,7 @@ def parse_network(text: str) -> range:
     """Return all addresses of an IPv4 network such as ``10.0.0.0/24``. Raises ``InvalidInput``."""
     try:
         network = IPv4Network(text)
-    except (AddressValueError, NetmaskValueError):
+    except AddressValueError, NetmaskValueError:
         raise InvalidInput(
             f"{text[:40]!r} is not an IPv4 network; use the form 10.0.0.0/24"
         ) from None

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import TypeVar
-
-T = TypeVar("T")
 
 #: Smaller mappings are copied, and so are those of which more than one in ``_PART`` has changed.
 _FEW, _PART = 256, 16
 
 
-def changed(items: Mapping[str, T], changes: Mapping[str, T | None]) -> Mapping[str, T]:
+def changed[T](items: Mapping[str, T], changes: Mapping[str, T | None]) -> Mapping[str, T]:
     """Return ``items`` with ``changes``, of which ``None`` are removals.
 
     With tens of thousands of items on hundreds of hosts, copies would take longer than everything
@@ -26,7 +23,7 @@ def changed(items: Mapping[str, T], changes: Mapping[str, T | None]) -> Mapping[
     return layers
 
 
-class Layers(Mapping[str, T]):
+class Layers[T](Mapping[str, T]):
     """Mapping ``base`` with ``changes``, of which ``None`` are removals. Neither may change."""
 
     __slots__ = ("_count", "base", "changes")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.custom import CustomPolicy
@@ -38,8 +37,6 @@ PACKAGED: Mapping[str, Sequence[str]] = {
     "selection": tuple(SELECTION),
     "destination": tuple(DESTINATION),
 }
-
-_Policy = TypeVar("_Policy")
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,12 +79,12 @@ def is_custom(settings: BalancingSettings) -> bool:
     return any(getattr(settings, setting) not in PACKAGED[setting] for setting in PACKAGED)
 
 
-def _named(
+def _named[Policy](
     setting: str,
     name: str,
-    packaged: Mapping[str, _Policy],
+    packaged: Mapping[str, Policy],
     custom: Mapping[str, CustomPolicy],
-) -> _Policy | CustomPolicy:
+) -> Policy | CustomPolicy:
     """Return the policy ``name`` for ``setting``. Raises ``InvalidInput``."""
     if name in packaged:
         return packaged[name]

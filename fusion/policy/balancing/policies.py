@@ -9,14 +9,12 @@ data centers" (2012).
 from __future__ import annotations
 
 from dataclasses import dataclass, fields, is_dataclass, replace
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 import numpy as np
 
 from fusion.arrays import Floats, Ints
 from fusion.errors import FusionError
-
-_Columns = TypeVar("_Columns")
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +87,7 @@ class DestinationPolicy(Protocol):
     def costs(self, vms: VmLoads, hosts: HostLoads, rows: Ints) -> Floats: ...
 
 
-def read_only(columns: _Columns) -> _Columns:
+def read_only[Columns](columns: Columns) -> Columns:
     """Return ``columns``, a dataclass, with read-only views of its arrays."""
     if not is_dataclass(columns) or isinstance(columns, type):
         return columns

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
@@ -45,7 +45,7 @@ ATTEMPT = np.dtype(
 )
 
 #: An array ``[N]`` of ``ATTEMPT``.
-Attempts: TypeAlias = NDArray[np.void]
+type Attempts = NDArray[np.void]
 
 
 @dataclass(frozen=True, slots=True)

@@ -125,7 +125,7 @@ class Relay:
             connection.request("GET", url.path)
             answer = connection.getresponse()
             text = answer.read().decode()
-        except (OSError, HTTPException, ValueError):
+        except OSError, HTTPException, ValueError:
             return None
         finally:
             connection.close()

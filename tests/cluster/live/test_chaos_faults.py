@@ -11,7 +11,6 @@ import sys
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeVar
 
 import pytest
 
@@ -27,7 +26,6 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, NotFound, Refused
 from tests.support.launches.live_launch import free_address
 
-T = TypeVar("T")
 SLEEP = [sys.executable, "-c", "import time; time.sleep(600)"]
 HANG = Fault(FaultKind.HOST_HANG, 0.0, 30.0, ("cna-01",))
 
@@ -62,7 +60,7 @@ def dead() -> RecordedProcess:
     return RecordedProcess(process.pid, "1", "fusion chaos")
 
 
-def with_injector(run: RunState, play: Callable[[LiveInjector], Awaitable[T]]) -> T:
+def with_injector[T](run: RunState, play: Callable[[LiveInjector], Awaitable[T]]) -> T:
     async def session() -> T:
         network = LiveNetwork(run.addresses.__getitem__)
         try:

@@ -87,7 +87,7 @@ def test_beyond_loopback_a_login_takes_the_place_of_the_token(run: RunState) -> 
             answer = connection.getresponse()
             found = answer.getheader("Set-Cookie", ""), answer.read().decode()
             connection.close()
-        except (OSError, HTTPException):
+        except OSError, HTTPException:
             return 0, "", ""
         return answer.status, *found
 

@@ -170,7 +170,7 @@ class Orders(RuleBasedStateMachine):
         vm, now_s = self.known.get((host, number)), self.fleet.now_s
         try:
             self.fleet.suspend(host, number, "the test says so")
-        except (Refused, NotFound):
+        except Refused, NotFound:
             assert vm is None or vm.state is VmState.STOPPED
             return
         assert vm is not None
@@ -183,7 +183,7 @@ class Orders(RuleBasedStateMachine):
         vm, now_s = self.known.get((host, number)), self.fleet.now_s
         try:
             self.fleet.restore(host, number)
-        except (Refused, NotFound):
+        except Refused, NotFound:
             assert vm is None or vm.frozen is None
             return
         assert vm is not None
@@ -207,7 +207,7 @@ class Orders(RuleBasedStateMachine):
         vm = self.known.get((host, number))
         try:
             self.fleet.migrations.begin_migration(host, number)
-        except (Refused, NotFound):
+        except Refused, NotFound:
             assert vm is None or vm.state is not VmState.RUNNING
             return
         assert vm is not None
@@ -219,7 +219,7 @@ class Orders(RuleBasedStateMachine):
         vm = self.known.get((host, number))
         try:
             self.fleet.migrations.suspend_for_hand_over(host, number)
-        except (Refused, NotFound):
+        except Refused, NotFound:
             assert vm is None or not vm.migrates
             return
         assert vm is not None
@@ -247,7 +247,7 @@ class Orders(RuleBasedStateMachine):
         vm = self.known.get((host, number))
         try:
             self.fleet.migrations.throttle(host, number, share)
-        except (Refused, NotFound):
+        except Refused, NotFound:
             assert vm is None or not vm.migrates
             return
         assert vm is not None
@@ -297,7 +297,7 @@ class Orders(RuleBasedStateMachine):
         )
         try:
             self.fleet.reconfigure(host, number, self.fleet.spec(host, number).with_cpu(cpu))
-        except (Refused, NotFound):
+        except Refused, NotFound:
             assert not fits
             return
         assert fits and vm is not None
@@ -308,7 +308,7 @@ class Orders(RuleBasedStateMachine):
         vm = self.known.get((host, number))
         try:
             self.fleet.forget(host, number)
-        except (Refused, NotFound):
+        except Refused, NotFound:
             assert vm is None or vm.state is not VmState.STOPPED
             return
         assert self.known.pop((host, number)).state is VmState.STOPPED

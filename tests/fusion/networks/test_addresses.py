@@ -43,7 +43,7 @@ def test_no_two_ports_have_one_address(steps: list[int | None]) -> None:
                 address = pool.take()
             else:
                 pool.take_named(address)
-        except (InvalidInput, Refused):
+        except InvalidInput, Refused:
             continue
         assert address not in taken
         assert parse_address(address) in parse_network(SUBNET.network)

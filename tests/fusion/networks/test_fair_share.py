@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from typing import TypeVar
 
 import pytest
 from hypothesis import given
@@ -11,12 +10,10 @@ from hypothesis import strategies as st
 
 from fusion.networks.fair_share import FairShare
 
-Name = TypeVar("Name")
-
 CAPACITY_BYTES_S = 100.0
 
 
-def through(share: FairShare[Name]) -> list[tuple[Name, float]]:
+def through[Name](share: FairShare[Name]) -> list[tuple[Name, float]]:
     """Run the link until it is idle; return the completed messages with their instants."""
     came = []
     while not share.idle:

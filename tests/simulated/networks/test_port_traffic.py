@@ -49,7 +49,7 @@ class Operator:
             try:
                 async for message in self._call:
                     self.messages.append(message)
-            except (grpc.aio.AioRpcError, asyncio.CancelledError):
+            except grpc.aio.AioRpcError, asyncio.CancelledError:
                 pass
 
         self.place.world.loop.create_task(receive())

@@ -174,7 +174,7 @@ def _runs(pid: int) -> bool:
     """Return whether the process exists; a dead one may wait for its parent."""
     try:
         return ") Z " not in Path(f"/proc/{pid}/stat").read_text()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
 
 

@@ -12,9 +12,6 @@ from collections.abc import Callable
 from functools import cache
 from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
-from typing import TypeVar
-
-T = TypeVar("T")
 
 PATIENCE_S = 120.0
 _EXIT_S = 5.0
@@ -50,7 +47,7 @@ def alone(work: Callable[..., object], *arguments: object, patience_s: float = P
     assert process.exitcode == 0
 
 
-def result_alone(work: Callable[..., T], *arguments: object) -> T:
+def result_alone[T](work: Callable[..., T], *arguments: object) -> T:
     """Return the result of ``work`` in such a process, which has the environment of the test."""
     ours, theirs = _copies().Pipe()
     with theirs:

@@ -15,7 +15,7 @@ import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 from unittest import mock
 
 import grpc
@@ -37,12 +37,11 @@ from fusion.vms.states import VmState
 from tests.support.launches import shared_ray
 from tests.support.plugins.launch_world import is_simulated
 
-T = TypeVar("T")
 LAUNCH_S = 180.0
 SHUTDOWN_S = 60.0
 
 
-def eventually(
+def eventually[T](
     what: str, condition: Callable[[], T], within_s: float = 60.0, every_s: float = 0.1
 ) -> T:
     """Return the first true result of ``condition``; fail with ``what`` after ``within_s``."""
@@ -160,7 +159,7 @@ class Launched:
         in_use = (host for host in hosts if HOST_STATE_OF[host.state] is HostState.NORMAL)
         return asyncio.run(_held({host.address for host in in_use}))
 
-    def _ask(self, question: Callable[[vrm_pb2_grpc.VrmStub], Awaitable[T]]) -> T:
+    def _ask[T](self, question: Callable[[vrm_pb2_grpc.VrmStub], Awaitable[T]]) -> T:
         async def ask() -> T:
             async with grpc.aio.insecure_channel(self.state.vrm_address) as channel:
                 return await question(vrm_pb2_grpc.VrmStub(channel))

@@ -22,7 +22,7 @@ class PrometheusApi:
         try:
             with urllib.request.urlopen(f"{self.url}/api/v1/{path}", timeout=30) as answer:
                 return json.load(answer)["data"]
-        except (urllib.error.URLError, ConnectionError):
+        except urllib.error.URLError, ConnectionError:
             return None
 
     def health(self) -> dict[str, str]:

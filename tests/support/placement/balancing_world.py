@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from typing import TypeVar
 
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import balancing_pb2_grpc
@@ -13,8 +12,6 @@ from fusion.policy.balancing.settings import Automation, BalancingSettings, Rule
 from fusion.spec import ClusterSpec, Datacenter
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.worlds.site import Site, site
-
-Answer = TypeVar("Answer")
 
 INTERVAL_S = 30.0
 CROWDED = "cna-01"
@@ -46,7 +43,7 @@ class Balanced:
         self.place = place
         self.stub = balancing_pb2_grpc.BalancingStub(place.channel)
 
-    def ask(self, question: Callable[[], Awaitable[Answer]]) -> Answer:
+    def ask[Answer](self, question: Callable[[], Awaitable[Answer]]) -> Answer:
         async def asked() -> Answer:
             return await question()
 

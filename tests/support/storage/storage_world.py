@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from typing import TypeVar
 
 from cluster.roles.agent.host.surroundings import Surroundings
 from cluster.roles.agent.vms.vm_copy import VmCopy
@@ -139,11 +138,10 @@ class StorageWorld(World):
         return [one for one in told if kind in ("", one.kind)]
 
 
-Stored = TypeVar("Stored", bound=StorageWorld)
-
-
 @asynccontextmanager
-async def storing(world: Stored, *, vrm: bool = True) -> AsyncIterator[Stored]:
+async def storing[Stored: StorageWorld](
+    world: Stored, *, vrm: bool = True
+) -> AsyncIterator[Stored]:
     """Run the arrays of ``world`` and its agent."""
     for name in world._specs:
         await world.array_up(name)

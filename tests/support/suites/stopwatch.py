@@ -78,7 +78,7 @@ class Descendants:
                 # The second field is a name in brackets, which may contain anything.
                 fields = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b") ")[2].split()
                 parent, user, system, *children = map(int, (fields[1], *fields[11:15]))
-            except (OSError, IndexError):  # it has ended
+            except OSError, IndexError:  # it has ended
                 continue
             # A daemon has lost its parent, but was seen before that.
             if parent in ticks or parent == os.getpid() or {pid, parent} & self._ticks.keys():

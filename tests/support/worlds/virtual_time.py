@@ -5,16 +5,14 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.simulated.time.loop import VirtualLoop
-
-T = TypeVar("T")
 
 PATIENCE_S = 200.0  # only a failing test reaches it
 
 
-def in_virtual_time(work: Coroutine[Any, Any, T]) -> T:
+def in_virtual_time[T](work: Coroutine[Any, Any, T]) -> T:
     """Return the result of ``work``, run on a loop of its own. Raises the error that failed the
     run.
     """

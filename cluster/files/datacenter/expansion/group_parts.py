@@ -9,9 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple, TypeVar
-
-_Value = TypeVar("_Value")
+from typing import NamedTuple
 
 
 class Span(NamedTuple):
@@ -25,7 +23,7 @@ class Span(NamedTuple):
     def indices(self) -> range:
         return range(self.start, self.start + self.length)
 
-    def in_turn(self, values: Sequence[_Value]) -> list[_Value]:
+    def in_turn[Value](self, values: Sequence[Value]) -> list[Value]:
         """Return the list from which these members take the same values in turn."""
         return [values[index % len(values)] for index in self.indices[: len(values)]]
 

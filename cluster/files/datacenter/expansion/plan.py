@@ -6,7 +6,6 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from itertools import cycle, islice
-from typing import TypeVar
 
 from cluster.files.datacenter.expansion.group_parts import GroupPart, GroupParts, Span
 from cluster.files.datacenter.expansion.trace_group import GroupTraces, MissingSize, sizes_of
@@ -29,8 +28,6 @@ _SIZE = {"vcpus": "2", "mhz": "2000", "memory": "4GiB"}
 
 #: Keys of hosts and VMs with lists whose values the members of a group take in turn.
 _IN_TURN = frozenset({"mhz", "power", "initial_host"})
-
-_Group = TypeVar("_Group", HostGroup, VmGroup)
 
 
 class Mistakes:
@@ -156,7 +153,7 @@ def vm_plans(
     return _with_group_names(plans) if parts.of_groups else plans
 
 
-def _own_turns(group: _Group, part: GroupPart | None) -> _Group:
+def _own_turns[Group: (HostGroup, VmGroup)](group: Group, part: GroupPart | None) -> Group:
     """Return a part of a group with lists that give its members the values that they had."""
     if part is None:
         return group

@@ -5,15 +5,12 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TypeVar
 
 from cluster.files.datacenter.expansion.group_parts import Span
 from cluster.files.datacenter.schema.vm_schema import Flavour, VmGroup
 from cluster.files.traces.trace_set import TraceSet, workload_of
 from fusion.errors import InvalidInput
 from fusion.spec import Workload
-
-_Value = TypeVar("_Value")
 
 #: Required keys of a size, with examples.
 _SIZE_KEYS = {"vcpus": "vcpus: 2", "memory": "memory: 4GiB"}
@@ -36,7 +33,7 @@ class GroupTraces:
     def part(self, span: Span) -> GroupTraces:
         """Return the traces of some VMs. Only the first part has the notes."""
 
-        def own(values: Sequence[_Value]) -> Sequence[_Value]:
+        def own[Value](values: Sequence[Value]) -> Sequence[Value]:
             return values[span.start : span.indices.stop] if len(values) > 1 else values
 
         return GroupTraces(

@@ -144,7 +144,7 @@ def are_loads_alone(path: Path) -> bool:
         if path.is_file() and is_workbook(path) and has_inventory(Workbook(path)):
             return False
         found = read_loads(path, hints=Hints(_ANY_NOTATION))
-    except (InvalidInput, OSError):
+    except InvalidInput, OSError:
         return False
     if found.summaries or path.is_dir() or tables.find_header(path, plain_csv.recognises) is None:
         return True

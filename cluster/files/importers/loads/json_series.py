@@ -111,7 +111,7 @@ def _add(readings: Readings, at_s: object, load: object) -> None:
     try:
         instant = float(at_s)  # type: ignore[arg-type]
         value = math.nan if load is None else float(load)  # type: ignore[arg-type]
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise InvalidInput(
             f"{readings.source}, {readings.name}: {str(load)[:40]!r} at {str(at_s)[:40]} is not a "
             "valid load and timestamp"

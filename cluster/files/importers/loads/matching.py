@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TypeVar
 
 from cluster.files.importers.inventory import Vm
 from cluster.files.importers.names import is_same_host, short, vm_name
 from cluster.files.importers.tables.cells import text
-
-Key = TypeVar("Key", str, int)
 
 #: Letters that were lost when a program wrote ASCII.
 _LOST = re.compile("[?\N{REPLACEMENT CHARACTER}]")
@@ -102,7 +99,9 @@ def _plain(identity: str) -> str:
     return identity.removeprefix("VirtualMachine-").rpartition("/")[2]
 
 
-def _index(vms: Sequence[Vm], key: Callable[[Vm], Key]) -> Mapping[Key, Sequence[Vm]]:
+def _index[Key: (str, int)](
+    vms: Sequence[Vm], key: Callable[[Vm], Key]
+) -> Mapping[Key, Sequence[Vm]]:
     found: dict[Key, list[Vm]] = {}
     for vm in vms:
         if written := key(vm):

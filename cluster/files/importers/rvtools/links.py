@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Generic, TypeVar
 
 from cluster.files.importers.tables.table import Row, Table
 
-T = TypeVar("T")
 
-
-class Links(Generic[T]):
+class Links[T]:
     """Entries of one sheet, found by rows of another.
 
     Users delete columns, and merge exports of several vCenters in which names repeat. So the key

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeAlias
 
 from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm
 from cluster.files.importers.names import is_same_host, short
@@ -24,7 +23,7 @@ _NETWORKS = tuple(f"network{number}" for number in range(1, 9))
 _WITHOUT_SIZE = "VMs without a size"
 
 #: VMs with their rows on the sheet vInfo.
-VmRows: TypeAlias = Sequence[tuple[Row, Vm]]
+type VmRows = Sequence[tuple[Row, Vm]]
 
 
 def read_vms(info: Table, hosts: Sequence[HostRow], inventory: ImportedInventory) -> VmRows:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from inspect import signature
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 
 from cluster.files.importers.tables.archives import (
     archived_files,
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 _PACKED, _OLDER = b"PK\x03\x04", b"\xd0\xcf\x11\xe0"
 
 #: First and last cell of a range, by row and column from 0.
-Range: TypeAlias = tuple[tuple[int, int], tuple[int, int]]
+type Range = tuple[tuple[int, int], tuple[int, int]]
 
 
 def is_workbook(path: Path) -> bool:

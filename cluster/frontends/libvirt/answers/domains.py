@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection, Sequence
-from typing import TypeVar
 
 from cluster.frontends.libvirt.answers.found import Domain, Found, described
 from cluster.frontends.libvirt.answers.lists import listed, passes
@@ -17,10 +16,8 @@ from cluster.frontends.libvirt.protocol.xdr import Parameter
 from cluster.frontends.libvirt.topology import cpu_count
 from fusion.base.valid_names import composed
 
-T = TypeVar("T")
-
 #: An answer for which the manager is asked first.
-Later = Callable[[], Awaitable[T]]
+type Later[T] = Callable[[], Awaitable[T]]
 
 #: Bits of flags that select by one property each. Without any of them, all VMs are selected.
 _GROUPS = (0x3, 0xC, 0xF0, 0x300, 0xC00, 0x3000, 0xC000)
@@ -93,7 +90,9 @@ class DomainAnswers:
         machine = self._found.known(domain)
         return self._of(machine, lambda it: documents.domain(it, live, secure=secure), now=live)
 
-    def _of(self, machine: Machine, answer: Callable[[Machine], T], *, now: bool) -> T | Later[T]:
+    def _of[T](
+        self, machine: Machine, answer: Callable[[Machine], T], *, now: bool
+    ) -> T | Later[T]:
         """Return an answer about a VM as it is ``now``, or else as it will start next."""
         if now or not machine.active:
             return answer(machine)

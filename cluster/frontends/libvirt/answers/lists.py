@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def counted(values: Sequence[T], most: int) -> tuple[Sequence[T], int]:
+def counted[T](values: Sequence[T], most: int) -> tuple[Sequence[T], int]:
     """Return at most ``most`` values, and how many there are: clients first ask for none."""
     return values[: max(most, 0)], len(values)
 
@@ -21,6 +18,6 @@ def passes(properties: int, flags: int, groups: Sequence[int]) -> bool:
     return all(flags & group & properties for group in groups if flags & group)
 
 
-def listed(values: Sequence[T], wanted: int) -> tuple[Sequence[T], int]:
+def listed[T](values: Sequence[T], wanted: int) -> tuple[Sequence[T], int]:
     """Return the values if they are ``wanted``, and how many there are."""
     return (values if wanted else ()), len(values)

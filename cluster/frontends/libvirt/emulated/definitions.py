@@ -58,7 +58,7 @@ class Definitions:
         try:
             for path in disks:
                 await self._attach_one(vm, PurePosixPath(path).name)
-        except (Refused, LibvirtError):
+        except Refused, LibvirtError:
             await self.delete(vm)
             raise
 
@@ -83,7 +83,7 @@ class Definitions:
                 await self._manager.do(lambda vrm: vrm.volumes.DetachVolume, order)
                 detached.append(volume)
             await self._manager.do(lambda vrm: vrm.vms.DeleteVm, self._manager.order(vm))
-        except (Refused, LibvirtError):
+        except Refused, LibvirtError:
             for volume in reversed(detached):
                 await self._attach_one(vm, volume.id, volume.index)
             raise

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 
@@ -20,8 +20,6 @@ from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import VRM
-
-Answer = TypeVar("Answer")
 
 #: Wall time until a question counts as unanswered, and until a task does.
 _ANSWER_S, _TASK_S = 10.0, 600.0
@@ -122,7 +120,7 @@ class Manager:
         mode = STOP_MODE_FORCE if forced else STOP_MODE_SAFE
         return pb.VmOrder(request_id=self.new_id(), vm=vm, mode=mode, host=host)
 
-    async def _there(self, work: Coroutine[Any, Any, Answer]) -> Answer:
+    async def _there[Answer](self, work: Coroutine[Any, Any, Answer]) -> Answer:
         """Return the result of ``work`` in the event loop of the network."""
         try:
             if self.loop is None or asyncio.get_running_loop() is self.loop:

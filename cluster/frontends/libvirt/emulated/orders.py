@@ -124,7 +124,7 @@ class Orders:
             number = self._number_of(await self.create(wanted))
             try:
                 await self._start(number)
-            except (Refused, LibvirtError):
+            except Refused, LibvirtError:
                 await self._delete(number, keep_volumes=bool(wanted.disks))
                 raise
         finally:

@@ -50,7 +50,7 @@ async def create_attached_volume(call: Call) -> Json:
     volume = (await ended(call, await create_described_volume(call, vm.id))).entity
     try:
         task = await ended(call, await attach_as(call, vm, volume, number))
-    except (grpc.aio.AioRpcError, HttpError):
+    except grpc.aio.AioRpcError, HttpError:
         order = volumes_pb2.VolumeOrder(request_id=call.request_id(), volume=volume)
         with suppress(grpc.aio.AioRpcError, HttpError):  # the client needs the first reason
             await ended(call, await call.ask(call.stub(VolumesStub).DeleteVolume, order))

@@ -105,7 +105,7 @@ def _take_place_of_client(connection: socket.socket) -> list[str]:
         connection.sendall(str(os.getpid()).encode())
         _, streams, _, _ = socket.recv_fds(connection, 1, len(STREAMS))
         request = json.loads(b"".join(iter(lambda: connection.recv(MESSAGE_BYTES), b"")))
-    except (OSError, ValueError):  # the client has gone
+    except OSError, ValueError:  # the client has gone
         os._exit(1)
     for received, stream in zip(streams, STREAMS, strict=True):
         os.dup2(received, stream)

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from typing import Generic, TypeVar
 
 from cluster.telemetry.black_boxes.journal import FILE_S
 
-T = TypeVar("T")
 
-
-class Trail(Generic[T]):
+class Trail[T]:
     """Values with their instants: of each step the last one, since rows show no other."""
 
     __slots__ = ("_kept", "_step_end_s", "_step_s", "at_s", "values")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import OrderedDict
 from collections.abc import AsyncIterator
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 import grpc
 
@@ -33,7 +33,6 @@ if TYPE_CHECKING:
 
 log = Logger(__name__)
 
-Pair = TypeVar("Pair", "Primary", "Standby")
 
 #: Number of pairs that are kept after their end, for the VRM.
 KEPT = 256
@@ -214,7 +213,7 @@ class AgentPairs:
         await standby.follow(call)
 
 
-def _under_way(pairs: list[Pair]) -> list[Pair]:
+def _under_way[Pair: ("Primary", "Standby")](pairs: list[Pair]) -> list[Pair]:
     """Return ``pairs`` without those that have ended; the same list if none has."""
     for pair in pairs:
         if pair.state.phase.ended:

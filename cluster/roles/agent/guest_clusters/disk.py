@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 from collections.abc import Awaitable, Sequence
-from typing import TypeVar
 
 import grpc
 
@@ -24,8 +23,6 @@ from fusion.vms.guest.ledger import Ledger, LedgerBlock
 
 #: Most entries in one read.
 PAGE = 256
-
-R = TypeVar("R")
 
 
 def empty_log(volume_bytes: int) -> Ledger:
@@ -141,7 +138,7 @@ class ClusterDisk:
         return self._order
 
 
-async def _answer(call: Awaitable[R]) -> R:
+async def _answer[R](call: Awaitable[R]) -> R:
     try:
         return await call
     except grpc.aio.AioRpcError as failure:

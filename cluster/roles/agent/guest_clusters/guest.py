@@ -71,7 +71,7 @@ class Guest:
         try:
             state, boot = context.host_group.guest(copy.host, copy.vm)
             self.volume()
-        except (NotFound, GuestSilent):
+        except NotFound, GuestSilent:
             return None
         present = boot == self.boot and state is not VmState.STOPPED and context.copies.has(copy)
         return state if present else None

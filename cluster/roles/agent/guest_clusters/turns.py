@@ -111,6 +111,6 @@ class Turns:
         request = TurnRequest(vm_number=sign.vm, asker=request.asker, offset=request.offset)
         try:
             reply = await self._context.hosts[sign.host].RequestTurn(request, timeout=ANSWER_S)
-        except (grpc.aio.AioRpcError, NotFound):
+        except grpc.aio.AioRpcError, NotFound:
             return None
         return bool(reply.granted)

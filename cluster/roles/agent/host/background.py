@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.notices import NoticeQueue
@@ -18,8 +18,6 @@ from cluster.rpc.errors import describe_exception
 from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
 from fusion.errors import FusionError
-
-T = TypeVar("T")
 
 #: Pauses before a loop starts again, in heartbeat intervals: the first one, doubled each time, and
 #: the longest one.
@@ -46,7 +44,7 @@ class Background:
         """Let ``tasks`` own all work that starts from now on."""
         self._tasks = tasks
 
-    def start(
+    def start[T](
         self, what: str, work: Coroutine[Any, Any, T], *, host: str = ""
     ) -> asyncio.Task[T | None]:
         """Start ``work`` once; its result is ``None`` after an unexpected failure."""
@@ -82,7 +80,7 @@ class Background:
             self._host_group.vms_changed.set()
         return FusionError(reason)
 
-    async def _run_work(self, what: str, work: Coroutine[Any, Any, T], host: str) -> T | None:
+    async def _run_work[T](self, what: str, work: Coroutine[Any, Any, T], host: str) -> T | None:
         try:
             return await work
         except Exception as error:

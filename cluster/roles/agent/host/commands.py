@@ -6,12 +6,10 @@ import asyncio
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.roles.agent.host.host_group import PoweredOff
 from fusion.errors import FusionError
-
-Reply = TypeVar("Reply")
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +37,7 @@ class Commands:
         """Return whether this request is under way, or was answered recently."""
         return key in self._outcomes
 
-    async def run_once(self, key: CommandKey, work: Callable[[], Awaitable[Reply]]) -> Reply:
+    async def run_once[Reply](self, key: CommandKey, work: Callable[[], Awaitable[Reply]]) -> Reply:
         """Return the answer of ``work``, started now or joined if ``key`` is known already.
 
         Raises the ``FusionError`` that it raised, and ``PoweredOff`` if it was cancelled by
@@ -59,7 +57,7 @@ class Commands:
             raise outcome.with_traceback(None)
         return outcome
 
-    async def run_together(
+    async def run_together[Reply](
         self,
         keys: Sequence[CommandKey],
         work: Callable[[], Awaitable[Sequence[Reply | FusionError | None]]],
@@ -79,7 +77,7 @@ class Commands:
         task.add_done_callback(self._joint.pop)
         return await asyncio.shield(task)
 
-    async def _settle(
+    async def _settle[Reply](
         self,
         outcomes: Mapping[CommandKey, asyncio.Future[Any]],
         work: Callable[[], Awaitable[Sequence[Reply | FusionError | None]]],
@@ -111,7 +109,7 @@ class Commands:
             del self._outcomes[key]
 
 
-async def _outcome(work: Callable[[], Awaitable[Reply]]) -> Reply | FusionError:
+async def _outcome[Reply](work: Callable[[], Awaitable[Reply]]) -> Reply | FusionError:
     """Return a refusal as a value: several callers may read it, or none."""
     try:
         return await work()

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol
 
 from cluster.roles.agent.host.commands import CommandKey, Commands
 from cluster.roles.agent.host.host_group import HostGroup, PoweredOff
 from cluster.roles.agent.host.membership import Membership
 from cluster.rpc.errors import unary
-from cluster.rpc.numbered_replies import Reply
+from cluster.rpc.numbered_replies import NumberedReply
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.agent import AgentCounters, CallOutcome
@@ -29,11 +29,7 @@ class _Service(Protocol):
     def requests(self) -> Requests: ...
 
 
-Request = TypeVar("Request", bound=_Command)
-Service = TypeVar("Service", bound=_Service)
-
-
-def once(
+def once[Service: _Service, Request: _Command, Reply: NumberedReply](
     kind: str,
 ) -> Callable[
     [Callable[[Service, Request], Awaitable[Reply]]],
@@ -66,7 +62,7 @@ class Requests:
         self.commands = Commands()
         self.membership = Membership()
 
-    async def run_once(
+    async def run_once[Reply: NumberedReply](
         self, kind: str, command: pb.Command, work: Callable[[], Awaitable[Reply]]
     ) -> Reply:
         """Carry out ``work`` once for all calls with this command."""
@@ -95,7 +91,7 @@ class Requests:
             self.membership.accept_session(command.host, incarnation, command.session)
         return key
 
-    def count(self, kind: str, command: pb.Command, outcome: Reply | FusionError) -> None:
+    def count(self, kind: str, command: pb.Command, outcome: NumberedReply | FusionError) -> None:
         """Count the outcome of a request, and number its answer."""
         if isinstance(outcome, FusionError):
             self._note_refusal(kind, command, outcome)
@@ -103,7 +99,7 @@ class Requests:
             self._counters.orders[kind, CallOutcome.DONE] += 1
             outcome.sequence = self._host_group.next_sequence()
 
-    async def _counted(
+    async def _counted[Reply: NumberedReply](
         self, kind: str, command: pb.Command, work: Callable[[], Awaitable[Reply]]
     ) -> Reply:
         try:

@@ -128,7 +128,7 @@ class PageStream:
                 await self._call.write(message)
         except TimeoutError:
             raise self._timed_out() from None
-        except (grpc.aio.AioRpcError, asyncio.InvalidStateError):
+        except grpc.aio.AioRpcError, asyncio.InvalidStateError:
             raise await self._broken() from None
 
     async def _read(self) -> pb.Incoming:
@@ -137,7 +137,7 @@ class PageStream:
                 answer = await self._call.read()
         except TimeoutError:
             raise self._timed_out() from None
-        except (grpc.aio.AioRpcError, asyncio.InvalidStateError):
+        except grpc.aio.AioRpcError, asyncio.InvalidStateError:
             raise await self._broken() from None
         if answer is grpc.aio.EOF:
             raise StreamBroken(f"host {self._destination} aborted the migration")

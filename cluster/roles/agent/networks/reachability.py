@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import replace
-from typing import TypeVar
 
 from fusion.networks.gateway import GATEWAY, connect, connect_gateway
 from fusion.networks.switching.config import NetworkConfig, Protocol
 from fusion.networks.switching.lookups import Lookup, Lookups
 from fusion.networks.switching.network import Network
 from fusion.networks.switching.ports import Port
-
-T = TypeVar("T")
 
 
 class Reachability:
@@ -112,7 +109,7 @@ class Reachability:
         return replace(self._config, wiring=replace(wiring, hosts=hosts))
 
 
-def _note(down: dict[T, None], what: T, *, up: bool) -> None:
+def _note[T](down: dict[T, None], what: T, *, up: bool) -> None:
     """Add ``what`` to those that are down, or remove it."""
     down.pop(what, None)
     if not up:

@@ -5,7 +5,7 @@ guests.
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from cluster.roles.agent.host.connectivity import Connectivity
 from cluster.roles.agent.host.notices import NoticeQueue
@@ -39,11 +39,11 @@ def cause_number(causes: FreezeCause) -> registry_pb2.HoldCause.ValueType:
 
 
 #: Number of a VM, and the reason why it is frozen.
-_FrozenVm: TypeAlias = tuple[int, registry_pb2.HoldCause.ValueType]
+type _FrozenVm = tuple[int, registry_pb2.HoldCause.ValueType]
 
 
 #: Host and number of a VM, and the fault of its guest.
-_FaultyVm: TypeAlias = tuple[str, int, common_pb2.GuestFault.ValueType]
+type _FaultyVm = tuple[str, int, common_pb2.GuestFault.ValueType]
 
 
 class _Details(NamedTuple):

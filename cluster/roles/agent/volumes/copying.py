@@ -5,7 +5,6 @@ from __future__ import annotations
 import itertools
 from collections.abc import Awaitable, Callable
 from functools import partial
-from typing import TypeVar
 
 import grpc
 
@@ -23,8 +22,6 @@ from fusion.errors import NotFound, Refused
 from fusion.spec import VolumeSpec, indexed
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.data_copies import PATIENCE_LEASES
-
-Reply = TypeVar("Reply")
 
 
 class VolumeCopier:
@@ -98,7 +95,7 @@ class VolumeCopier:
             progress.total_bytes = max(progress.total_bytes, progress.done_bytes)
         return reply
 
-    async def _call(self, array: str, call: Callable[..., Awaitable[Reply]]) -> Reply:
+    async def _call[Reply](self, array: str, call: Callable[..., Awaitable[Reply]]) -> Reply:
         """Repeat a call until ``array`` answers, for a limited time."""
         clock, surroundings = self._context.clock, self._context.surroundings
         until_s = clock.now() + PATIENCE_LEASES * surroundings.lease_s

@@ -54,7 +54,7 @@ class SenderRequests:
         try:
             request = ReadRequestsRequest(pair=rows)
             found = await self._stubs[plane][host].ReadRequests(request, timeout=time_limit_s)
-        except (grpc.aio.AioRpcError, NotFound):
+        except grpc.aio.AioRpcError, NotFound:
             if plane is Plane.SERVICE:
                 self._cut_off.add(host)
             return []

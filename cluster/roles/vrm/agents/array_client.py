@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Generic, TypeVar
 
 import grpc
 
@@ -17,15 +16,12 @@ from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.spec import ArraySpec
 from fusion.storage.catalog import Catalog
 
-Reply = TypeVar("Reply")
-Stub = TypeVar("Stub")
-
 
 class ArrayUnavailable(FusionError):
     """An array did not answer in time; it may or may not have executed the request."""
 
 
-class ArrayCalls(Generic[Stub]):
+class ArrayCalls[Stub]:
     """Requests of one service to arrays, by name.
 
     Each raises ``ArrayUnavailable`` if the array does not answer within ``limit_s``, and the
@@ -38,7 +34,7 @@ class ArrayCalls(Generic[Stub]):
         self._stubs = Stubs(network, stub, Plane.STORAGE)
         self._limit_s = limit_s
 
-    async def _call(
+    async def _call[Reply](
         self,
         array: str,
         method: Callable[[Stub], Callable[..., Awaitable[Reply]]],
@@ -113,7 +109,7 @@ class ArrayClient(ArrayCalls[storage_pb2_grpc.StorageArrayStub]):
         request = storage_pb2.ListDatastoresRequest()
         return await self._call(array, lambda stub: stub.ListDatastores, request)
 
-    async def _call(
+    async def _call[Reply](
         self,
         array: str,
         method: Callable[[storage_pb2_grpc.StorageArrayStub], Callable[..., Awaitable[Reply]]],
@@ -136,7 +132,7 @@ class HomeArrayClient(ArrayClient):
         return await self._call(vm.spec.arrays[0], lambda stub: stub.HandOver, request)
 
 
-async def answer_of(array: str, call: Awaitable[Reply]) -> Reply:
+async def answer_of[Reply](array: str, call: Awaitable[Reply]) -> Reply:
     """Return the answer of ``array`` to a call.
 
     Raises the array's own error if it refuses or has no room, and ``ArrayUnavailable`` if it does
@@ -153,7 +149,7 @@ async def answer_of(array: str, call: Awaitable[Reply]) -> Reply:
         raise ArrayUnavailable(describe_failure(failure, f"storage {array}")) from failure
 
 
-async def repeat_while_silent(
+async def repeat_while_silent[Reply](
     request: Callable[[], Awaitable[Reply]], attempts: int, *, clock: Clock, gap_s: float
 ) -> Reply:
     """Return the answer to ``request``, which is sent again while its array does not answer.

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import TypeAlias
-
 import grpc
 
 from cluster.roles.vrm.core import Core
@@ -13,7 +11,7 @@ from cluster.runtime.power import Power
 from fusion.errors import FusionError
 
 #: An incarnation of a host.
-_Life: TypeAlias = tuple[Host, int]
+type _Life = tuple[Host, int]
 
 
 class LossInstants:
@@ -38,6 +36,6 @@ class LossInstants:
         try:
             async with self._clock.timeout(self._limit_s):
                 ago_s = await self._power.lost_ago_s(host.name, incarnation)
-        except (TimeoutError, FusionError, grpc.aio.AioRpcError):
+        except TimeoutError, FusionError, grpc.aio.AioRpcError:
             return None
         return None if ago_s is None else self._clock.now() - ago_s

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass, replace
-from typing import TypeAlias
 
 from cluster.roles.vrm.clones.clones import Clones, spec_in
 from cluster.roles.vrm.clones.images import Images
@@ -22,7 +21,7 @@ from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.programs.data import NotWithProgram
 from fusion.vms.rules import label_violations, name_violations
 
-Labels: TypeAlias = tuple[tuple[str, str], ...]
+type Labels = tuple[tuple[str, str], ...]
 
 #: Kinds of tasks; ``mode`` is the source of the image.
 CREATE, UPDATE, DELETE = "template.create", "template.update", "template.delete"

@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
 
 from cluster.roles.vrm.agents.array_client import ArrayCalls, answer_of, repeat_while_silent
 from cluster.rpc.v1 import images_pb2, images_pb2_grpc, storage_pb2, transfers_pb2_grpc
 from cluster.rpc.v1 import transfers_pb2 as pb
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Stubs
-
-Reply = TypeVar("Reply")
 
 #: Calls to an array until it counts as silent.
 ATTEMPTS = 5
@@ -61,6 +58,6 @@ class TransferArrays(ArrayCalls[transfers_pb2_grpc.VolumeContentsStub]):
             lambda: answer_of(array, stub.WriteMemory(request, timeout=self._limit_s))
         )
 
-    async def insist(self, call: Callable[[], Awaitable[Reply]]) -> Reply:
+    async def insist[Reply](self, call: Callable[[], Awaitable[Reply]]) -> Reply:
         """Return the result of ``call``, which is repeated while its array does not answer."""
         return await repeat_while_silent(call, ATTEMPTS, clock=self._clock, gap_s=self._retry_s)

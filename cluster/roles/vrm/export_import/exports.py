@@ -10,7 +10,6 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import KW_ONLY, dataclass, replace
 from functools import partial
-from typing import TypeAlias
 
 import grpc
 
@@ -43,7 +42,7 @@ PATIENCE_S = 600.0
 Send = Callable[[pb.TransferPiece], Awaitable[None]]
 
 #: The snapshot of an export, or the reason why there is none.
-_Taking: TypeAlias = "asyncio.Future[VmSnapshot | FusionError]"
+type _Taking = asyncio.Future[VmSnapshot | FusionError]
 
 
 @dataclass(eq=False)
@@ -96,7 +95,7 @@ class VmExports(TransferTasks):
         except FusionError as failure:
             self._end(vm, task, taking, str(failure))
             raise
-        except (asyncio.CancelledError, grpc.aio.BaseError):
+        except asyncio.CancelledError, grpc.aio.BaseError:
             self.end_later(partial(self._end, vm, task, taking, LEFT))
             raise
         self._end(vm, task, taking, "")

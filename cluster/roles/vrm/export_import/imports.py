@@ -62,7 +62,7 @@ class VmImports(TransferTasks):
         except FusionError as failure:
             self._undo(vm, task, str(failure))
             raise
-        except (asyncio.CancelledError, grpc.aio.BaseError):
+        except asyncio.CancelledError, grpc.aio.BaseError:
             self.end_later(partial(self._undo, vm, task, LEFT))
             raise
         self._complete(vm, task, image_epoch, order.vm.cpu_generation)

@@ -264,7 +264,7 @@ class PairKeeper:
         try:
             with pair.beginning:  # raises ``PairHasBegun`` once the standby reports the VM
                 await self.agents.client.protect(vm.host, pair, settings)
-        except (AgentUnavailable, PairHasBegun):
+        except AgentUnavailable, PairHasBegun:
             pass  # it may have begun: the primary or the array shows that
         except FusionError as refusal:
             named_standby = pair.named

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import KW_ONLY, dataclass
-from typing import TypeAlias
 
 import numpy as np
 
@@ -21,7 +20,7 @@ from fusion.policy.availability.restarts import Waiting, next_turns
 from fusion.policy.evacuation import BEST_FIT
 
 #: The evacuation of a host with all its migrations, or a single migration.
-_Work: TypeAlias = Host | Migration
+type _Work = Host | Migration
 
 
 @dataclass(eq=False)

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, fields
 from operator import attrgetter
-from typing import Any, ClassVar, Generic, TypeVar
+from typing import Any, ClassVar
 
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Vm, deleted_vm, name_of
@@ -48,11 +48,7 @@ class VmRecord:
         return self.outcome not in (WAITING, UNDER_WAY)
 
 
-Record = TypeVar("Record", bound=VmRecord)
-Total = TypeVar("Total")
-
-
-class History(Generic[Record, Total]):
+class History[Record: VmRecord, Total]:
     """Records of one kind, oldest first; at most one of each VM is open.
 
     In memory a record refers to objects, and in its table it has their names. ``totals`` counts the

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from typing import TypeVar
 
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.networks.checks import unknown
 from fusion.networks.gateway import GATEWAY
-
-T = TypeVar("T")
 
 NO_SWITCH = (
     "this datacenter has no distributed switch; add 'networks: {}' to its file and launch it "
@@ -37,7 +34,7 @@ def refuse(faults: Iterable[Violation]) -> None:
         raise InvalidInput(f"{fault.field}: {fault.sentence}")
 
 
-def configured(part: T | None) -> T:
+def configured[T](part: T | None) -> T:
     """Return a part of the distributed switch. Raises ``Refused`` in datacenters without one."""
     if part is None:
         raise Refused(NO_SWITCH)

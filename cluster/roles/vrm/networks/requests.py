@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 from cluster.rpc.masks import check_paths, merged
 from cluster.rpc.v1 import network_pb2 as pb
-
-M = TypeVar("M")
-T = TypeVar("T")
 
 #: Fields of ``SetPortRequest``, with functions that read their values.
 _PORT_FIELDS: Mapping[str, Callable[[pb.SetPortRequest], object]] = {
@@ -33,7 +30,9 @@ def port_changes(request: pb.SetPortRequest) -> dict[str, object]:
     }
 
 
-def whole(request: Any, values: M, present: Mapping[str, T], to_message: Callable[[T], M]) -> M:
+def whole[M, T](
+    request: Any, values: M, present: Mapping[str, T], to_message: Callable[[T], M]
+) -> M:
     """Return the object that ``request`` puts in place of a ``present`` one: its ``values``, or
     only those of them that its mask names.
     """

@@ -72,7 +72,7 @@ class TrafficResults:
                 pb.ReadResultsRequest(), timeout=self._time_limit_s
             )
             self.apply(results)
-        except (grpc.aio.AioRpcError, InvalidInput):
+        except grpc.aio.AioRpcError, InvalidInput:
             return
 
 

@@ -299,7 +299,7 @@ class OutgoingCopies:
             try:
                 async with self.array_turns[array]:
                     reply = await self.contents.read_blocks(array, request)
-            except (Refused, NotFound):
+            except Refused, NotFound:
                 if request.since:
                     raise _Unrelated(key, request.index) from None
                 raise

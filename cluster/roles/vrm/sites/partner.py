@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 
@@ -16,9 +16,6 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import VRM, at_site
 from fusion.errors import FusionError
-
-Reply = TypeVar("Reply")
-Stub = TypeVar("Stub")
 
 
 class SiteSilent(FusionError):
@@ -76,7 +73,7 @@ class Partner:
             return False
         return True
 
-    async def _call(
+    async def _call[Stub, Reply](
         self,
         stubs: Stubs[Stub],
         method: Callable[[Stub], Callable[..., Awaitable[Reply]]],

@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import KW_ONLY, dataclass
 from functools import partial
-from typing import TypeVar
 
 from cluster.roles.vrm.agents.array_client import ArrayUnavailable
 from cluster.roles.vrm.core import Core
@@ -17,8 +16,6 @@ from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.tasks import Task
 from fusion.errors import FusionError, Refused
 from fusion.programs.data import DataStep
-
-Reply = TypeVar("Reply")
 
 
 @dataclass(eq=False)
@@ -99,7 +96,7 @@ class SnapshotOrders:
 
     # Requests that cannot be given up
 
-    async def insist(
+    async def insist[Reply](
         self, snapshot: VmSnapshot, array: str, request: Callable[[], Awaitable[Reply]]
     ) -> Reply:
         """Repeat ``request`` until ``array`` has carried it out; return the answer."""

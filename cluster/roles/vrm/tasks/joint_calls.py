@@ -4,20 +4,15 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Hashable, Sequence
-from typing import Generic, TypeVar
 
 from cluster.roles.vrm.tasks.spawn import Spawn
 from fusion.errors import FusionError
 
-Party = TypeVar("Party", bound=Hashable)
-Item = TypeVar("Item")
-Answer = TypeVar("Answer")
-
 #: Items of one call, and its outcome.
-_Batch = tuple[list[Item], "asyncio.Future[Answer | FusionError]"]
+type _Batch[Item, Answer] = tuple[list[Item], asyncio.Future[Answer | FusionError]]
 
 
-class JointCalls(Generic[Party, Item, Answer]):
+class JointCalls[Party: Hashable, Item, Answer]:
     """Sends ``call`` the items of all requests that arrive before it begins.
 
     A batch has ``at_most`` items, unless a single request has more. Each request gets the answer to

@@ -8,13 +8,11 @@ from enum import Enum
 from itertools import chain
 from operator import attrgetter
 from types import MappingProxyType
-from typing import Any, Generic, NamedTuple, TypeVar, get_type_hints
+from typing import Any, NamedTuple, get_type_hints
 
 from google.protobuf.message import Message
 
 from cluster.roles.vrm.tasks.store import VrmStore
-
-T = TypeVar("T")
 
 
 class ColumnCodec(NamedTuple):
@@ -25,7 +23,7 @@ class ColumnCodec(NamedTuple):
     read: Callable[..., Any]
 
 
-class Table(Generic[T]):
+class Table[T]:
     """Rows of ``name``: one column for each field of ``record``, or for those in ``only``.
 
     A field that is a named tuple has a column for each part: ``volume`` has ``volume_number``.

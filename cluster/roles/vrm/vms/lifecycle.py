@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
-from typing import TypeAlias
 
 from cluster.roles.vrm.agents.client import AgentClient, AgentUnavailable
 from cluster.roles.vrm.availability.admission_control import AdmissionControl
@@ -36,7 +35,7 @@ from fusion.vms.shutdown_limits import explain_overdue, limit_in_state_s
 from fusion.vms.states import TRANSIENT, VmAction, VmState, next_state
 from fusion.vms.validation import complete_spec
 
-Mode: TypeAlias = common_pb2.StopMode.ValueType
+type Mode = common_pb2.StopMode.ValueType
 FORCE = common_pb2.STOP_MODE_FORCE
 
 #: Modes of tasks: start after the creation, and stop or reboot by force. That of a start is the

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
@@ -23,8 +23,6 @@ from fusion.storage.attached_volumes import id_of
 from fusion.storage.volume_audit import Difference, Placed, of_swap_files, on_array
 from fusion.storage.volume_id import VolumeId
 from fusion.vms.states import vm_id
-
-T = TypeVar("T")
 
 
 class _Compared(NamedTuple):
@@ -142,7 +140,7 @@ _OFF = (HostState.POWERED_OFF, HostState.BOOTING)
 _AT_REST = (VolumeState.FREE, VolumeState.ATTACHED)
 
 
-async def _ask(
+async def _ask[T](
     questions: Mapping[str, Awaitable[T]], answer: pb.AuditVolumesAnswer
 ) -> dict[str, T]:
     """Return the answers by party, and add those that give none to ``answer``."""

@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import KW_ONLY, dataclass
-from typing import TypeVar
 
 from cluster.roles.vrm.agents.array_client import repeat_while_silent
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.tasks import Task
 from fusion.errors import FusionError
-
-Reply = TypeVar("Reply")
 
 #: Requests to an array that does not answer, until an order is given up.
 ATTEMPTS = 10
@@ -25,7 +22,7 @@ class Repetition:
     _: KW_ONLY
     retry_s: float
 
-    async def attempt(self, request: Callable[[], Awaitable[Reply]]) -> Reply:
+    async def attempt[Reply](self, request: Callable[[], Awaitable[Reply]]) -> Reply:
         """Send ``request`` until its array answers. Raises ``ArrayUnavailable`` after a while."""
         return await repeat_while_silent(
             request, ATTEMPTS, clock=self.core.clock, gap_s=self.retry_s

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.agents.array_client import ArrayUnavailable
@@ -31,8 +31,6 @@ from fusion.spec import VolumeSpec
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.volume_id import VolumeId
 from fusion.units import MAX_SIZE_BYTES
-
-Key = TypeVar("Key")
 
 _STATES = {state: pb.VolumeState.Value(f"VOLUME_STATE_{state.name}") for state in VolumeState}
 
@@ -219,7 +217,7 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
         if load is not None:
             entry.disk.CopyFrom(disk_to_message(load))
 
-    async def _ask_each(
+    async def _ask_each[Key](
         self, arrays: Iterable[str], question: Callable[[str], Awaitable[dict[Key, int]]]
     ) -> dict[str, dict[Key, int]]:
         """Return the answer of each array; an empty one for those that are silent."""

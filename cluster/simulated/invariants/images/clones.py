@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TypeAlias
 
 import numpy as np
 
@@ -21,7 +20,7 @@ CREATING = VM_STATES[VmState.CREATING]
 _STARTS = ("vm.start", "template.deploy")
 
 #: Snapshot that a volume reads, after its VM.
-_Image: TypeAlias = tuple[int, int]
+type _Image = tuple[int, int]
 
 
 class Clones(Invariant):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from itertools import islice
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from cluster.rpc.v1 import balancing_pb2, network_pb2, vrm_pb2
 from cluster.rpc.v1 import common_pb2 as common
@@ -15,8 +15,6 @@ from cluster.telemetry.state_history.sections.pace import Pace
 from cluster.telemetry.state_history.sections.section import Channel, Patch, word
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
 from fusion.vms.states import vm_id, vm_number
-
-T = TypeVar("T")
 
 #: VMs in one request. The VRM interrupts longer answers, which a simulation cannot wait for.
 BATCH = 250
@@ -28,7 +26,7 @@ TURN, TURN_SAMPLES = 50, 5
 _MEMORY_STEP = 0.01
 
 
-class _Turns(Generic[T]):
+class _Turns[T]:
     """Round robin over all objects, for changes that no counter of the VRM shows.
 
     Its cost does not grow with the datacenter.

@@ -4,11 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Generic, TypeVar
 
 import grpc
-
-T = TypeVar("T")
 
 #: Time that a sample waits for an answer that may take longer, since a silent array delays it.
 PATIENCE_S = 0.2
@@ -46,7 +43,7 @@ class Pace:
         return True
 
 
-class Slow(Generic[T]):
+class Slow[T]:
     """Question whose answer may come at a later sample.
 
     A simulation has no running event loop while it is sampled, and answers at once.

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
-from typing import Any, Generic, Protocol, TypeVar
+from typing import Any, Protocol
 
 import grpc
 
@@ -22,8 +22,6 @@ from cluster.telemetry.state_history.sections.pace import Pace, Slow
 from cluster.telemetry.state_history.sections.section import Channel, Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
 from fusion.spec import Datacenter
-
-T = TypeVar("T")
 
 #: Time limit for the answer of a party.
 ANSWER_S = 2.0
@@ -49,7 +47,7 @@ def pairs_of(datacenter: Datacenter) -> dict[str, Sequence[str]]:
     return {**({VRM: VRM_NODES} if datacenter.standby_vrm else {}), **arrays}
 
 
-class _LastAnswer(Generic[T]):
+class _LastAnswer[T]:
     """Question to a party that may hang; its last answer holds until the next one, or a timeout."""
 
     def __init__(self, question: Callable[[], Awaitable[T | None]]) -> None:

@@ -52,7 +52,7 @@ async def _epoch(network: Network, host: str, vm: str) -> int:
     try:
         stub = AgentStub(network.channel(host))
         reply = await stub.ListHosts(ListHostsRequest(), timeout=_ANSWER_S)
-    except (grpc.aio.AioRpcError, NotFound):  # a host that is being added has no address yet
+    except grpc.aio.AioRpcError, NotFound:  # a host that is being added has no address yet
         return -1
     there = (each for listed in reply.hosts if listed.name == host for each in listed.vms)
     return next((it.epoch for it in there if it.name == vm and not it.held), -1)

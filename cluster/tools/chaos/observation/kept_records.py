@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 
 class _Numbered(Protocol):
@@ -11,10 +11,7 @@ class _Numbered(Protocol):
     def number(self) -> int: ...
 
 
-Record = TypeVar("Record", bound=_Numbered)
-
-
-class KeptRecords(Generic[Record]):
+class KeptRecords[Record: _Numbered]:
     """Records of one kind. ``ask`` gets a number and a time limit, and returns the later ones."""
 
     def __init__(

@@ -28,7 +28,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING
 
 import grpc
 
@@ -108,8 +108,6 @@ LAST_INTERVALS = 5
 
 #: Position after the end of any log. A reading from there has no rows, but the present position.
 END_OF_LOG = 1 << 62
-
-R = TypeVar("R")
 
 
 @dataclass(frozen=True, slots=True)
@@ -718,7 +716,7 @@ class Observer:
             request.other_site_arrays.extend(array.name for array in second.datacenter.arrays)
         return list((await self._gateway.ReadClients(request, timeout=ONCE_S)).clients)
 
-    async def _or_none(self, call: Awaitable[R]) -> R | None:
+    async def _or_none[R](self, call: Awaitable[R]) -> R | None:
         """Return the response to ``call``; ``None`` if it failed."""
         try:
             return await call

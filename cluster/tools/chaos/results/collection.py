@@ -6,7 +6,6 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from operator import attrgetter
-from typing import TypeVar
 
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.clock import Clock
@@ -67,8 +66,6 @@ from fusion.health.accounts.waits import Wait
 from fusion.health.host_vms import is_part_of_host_failure, unwatched_vms
 from fusion.health.vm_fates.downtime import SiteGuests
 
-R = TypeVar("R")
-
 
 async def collect_run(
     experiment: Experiment,
@@ -84,7 +81,7 @@ async def collect_run(
     lasts_s = snapshot.lasts_s
     has_vrm = await _request(observer.read_cover, clock) is not None
 
-    async def ask_vrm(question: Callable[[], Awaitable[R]]) -> R | None:
+    async def ask_vrm[R](question: Callable[[], Awaitable[R]]) -> R | None:
         return await _request(question, clock) if has_vrm else None
 
     failovers = await ask_vrm(observer.failovers)
@@ -281,7 +278,7 @@ async def _clients(
     return seen, outcomes
 
 
-async def _request(question: Callable[[], Awaitable[R]], clock: Clock) -> R | None:
+async def _request[R](question: Callable[[], Awaitable[R]], clock: Clock) -> R | None:
     try:
         return await retry_until_answered(question, clock)
     except FusionError:

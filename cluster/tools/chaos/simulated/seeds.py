@@ -59,7 +59,7 @@ def run_seeds(
     *,
     history_files: Path | None = None,
     nodes: Nodes | None = None,
-) -> Generator[SeedOutcome, None, None]:
+) -> Generator[SeedOutcome]:
     """Yield the result of every seed as it ends; stop early when ``interrupted`` returns true.
 
     They run on ``nodes``, if given, else in ``jobs`` processes here. Pictures are written to

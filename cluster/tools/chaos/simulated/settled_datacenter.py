@@ -7,7 +7,6 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TypeVar
 
 from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.simulated.chaos.chaos import check_nodes
@@ -47,7 +46,6 @@ from fusion.errors import FusionError, Refused
 MOST_VIOLATIONS = 20
 
 Watcher = Callable[[ExperimentProgress], None]
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -224,7 +222,7 @@ class SettledDatacenter:
         run = replace(run, outcomes=outcomes, violations=texts[:MOST_VIOLATIONS])
         return CompletedRun(run, "" if self._context.programs else self._world.trace.digest)
 
-    def _try(self, work: Callable[[], T]) -> T | Run:
+    def _try[T](self, work: Callable[[], T]) -> T | Run:
         """Return the result of ``work``, or an aborted run with the reason of its failure."""
         try:
             return work()

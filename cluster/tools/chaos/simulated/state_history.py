@@ -43,7 +43,7 @@ def taken(
         try:
             folder.mkdir(parents=True, exist_ok=True)
             observer = stack.enter_context(HistoryObserver(folder, request, facts))
-        except (OSError, Unwritten):
+        except OSError, Unwritten:
             yield
             return
         with sampled(world, [observer], first_tick=1):

@@ -42,7 +42,7 @@ def check_accounts(run: Run, report: Report) -> None:
         first = login.read(run.folder)
     except FileNotFoundError:  # the launch is not that far, or an earlier version had none
         first = None
-    except (OSError, ValueError, TypeError):
+    except OSError, ValueError, TypeError:
         report.unchecked.append(f"the first user's password in {run.datacenter}: not readable")
         first = None
     if first is not None:

@@ -144,7 +144,7 @@ def _parsed(text: str, period: Period) -> tuple[list[tuple[float, Line]], int]:
             at_s = period.instant_s(datetime.fromisoformat(line["timestamp"]).timestamp())
             lines.append((at_s, line))
             broken = False
-        except (ValueError, TypeError, KeyError, RecursionError):
+        except ValueError, TypeError, KeyError, RecursionError:
             if not broken:  # a key has several lines, by which it is recognised
                 lines.append((at_s, {"damaged": []}))
             lines[-1][1]["damaged"].append(written.replace("\0", ""))
@@ -192,5 +192,5 @@ def _exception(stacks: Any) -> str:
             for frame in stack["frames"][-1:]
         )
         return f"{stack['exc_type']}: {stack['exc_value']}{place}"
-    except (TypeError, LookupError, AttributeError):
+    except TypeError, LookupError, AttributeError:
         return stacks.strip().rpartition("\n")[2] if isinstance(stacks, str) else ""

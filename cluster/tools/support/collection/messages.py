@@ -57,7 +57,7 @@ def decoded(raw: bytes, kind: str, row: Mapping[str, Any]) -> Any:
         else:
             described = all_types().FindMessageTypeByName(f"fusion.v1.{kind}")
         return document_of(message_factory.GetMessageClass(described).FromString(raw))
-    except (KeyError, DecodeError):
+    except KeyError, DecodeError:
         return f"[{len(raw)} bytes that cannot be decoded]"
 
 

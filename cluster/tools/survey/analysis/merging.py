@@ -4,14 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from cluster.tools.survey.analysis.harm import STUCK_LEAD_S, Case, TrialMethod, TrialResult
 from cluster.tools.survey.analysis.retiming import Retiming
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.health.vm_fates.finding import in_order
-
-V = TypeVar("V")
 
 
 class CellResult(NamedTuple):
@@ -87,7 +85,7 @@ def _retimed(cell: CellResult, case: Case, observed_s: float) -> TrialResult:
     ).result(result)
 
 
-def _joined(mappings: Iterable[Mapping[str, V]]) -> dict[str, V]:
+def _joined[V](mappings: Iterable[Mapping[str, V]]) -> dict[str, V]:
     return {key: value for mapping in mappings for key, value in mapping.items()}
 
 

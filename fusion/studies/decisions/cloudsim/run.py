@@ -6,7 +6,6 @@ import math
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 import numpy as np
 
@@ -21,8 +20,6 @@ from fusion.studies.decisions.overload import Overload
 from fusion.studies.decisions.targets import Hosts
 from fusion.studies.estate import Estate
 from fusion.studies.result import Result
-
-_Columns = TypeVar("_Columns", Hosts, Vms)
 
 #: Bits of a link per byte of memory that migrates: half of the link is for migrations.
 _BITS = 16
@@ -94,7 +91,7 @@ def _check(estate: Estate, until_s: float, moves: bool) -> None:
         )
 
 
-def _in_megabytes(columns: _Columns) -> _Columns:
+def _in_megabytes[Columns: (Hosts, Vms)](columns: Columns) -> Columns:
     """Return ``columns`` with memory in whole MiB or else in MB, since CloudSim has one unit."""
     mebibytes = columns.memory / (1 << 20)
     whole = mebibytes == np.floor(mebibytes)

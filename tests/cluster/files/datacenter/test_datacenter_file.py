@@ -33,7 +33,7 @@ SMALL = "vcpus: 1, mhz: 1000, memory: 1GiB"
 
 
 @pytest.fixture
-def write(tmp_path: Path) -> "Write":
+def write(tmp_path: Path) -> Write:
     return Write(tmp_path)
 
 

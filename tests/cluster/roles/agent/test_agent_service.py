@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import grpc
 import pytest
@@ -32,7 +32,6 @@ from tests.support.worlds.virtual_time import in_virtual_time, until
 
 FORCE = common_pb2.STOP_MODE_FORCE
 VM = "i-00000001"
-Reply = TypeVar("Reply")
 
 
 async def refusal(call: Awaitable[Any]) -> tuple[grpc.StatusCode, str]:
@@ -164,7 +163,7 @@ class Gate(Commands):
         self.open = asyncio.Event()
         self.waiting = asyncio.Event()
 
-    async def run_once(self, key: CommandKey, work: Callable[[], Awaitable[Reply]]) -> Reply:
+    async def run_once[Reply](self, key: CommandKey, work: Callable[[], Awaitable[Reply]]) -> Reply:
         async def after_the_gate() -> Reply:
             self.waiting.set()
             await self.open.wait()
