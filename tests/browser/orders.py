@@ -19,6 +19,7 @@ from cluster.live.timing.clock import LiveClock
 from cluster.roles.faults.service import FaultService
 from cluster.runtime.faults import StartedFault
 from cluster.simulated.chaos.by_hand import SimulatedFaults
+from cluster.simulated.time.outer_loop import outer_loop_set_aside
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.faults import FaultRequests
@@ -30,19 +31,13 @@ from tests.support.worlds.site import serve_power_control
 
 def outside[T](work: Callable[[], T]) -> T:
     """Return the result of ``work`` with the simulated world, within a task of another loop."""
-    loop, task = asyncio.get_running_loop(), asyncio.current_task()
-    if task is not None:
-        asyncio.tasks._leave_task(loop, task)
-    asyncio._set_running_loop(None)
     hooks = sys.get_asyncgen_hooks()
     sys.set_asyncgen_hooks(None, None)  # generators of the world do not end with the other loop
     try:
-        return work()
+        with outer_loop_set_aside():
+            return work()
     finally:
         sys.set_asyncgen_hooks(*hooks)
-        asyncio._set_running_loop(loop)
-        if task is not None:
-            asyncio.tasks._enter_task(loop, task)
 
 
 class WorldChannel(grpc.aio.Channel):

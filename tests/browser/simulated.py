@@ -5,7 +5,6 @@ Its time passes only when a test says so, and while an order is carried out.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import timedelta
@@ -16,6 +15,7 @@ from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.present_gateway import PresentGateway
 from cluster.simulated.runs.present_parties import PresentParties
 from cluster.simulated.runs.present_vrm import PresentVrm
+from cluster.simulated.time.outer_loop import outer_loop_set_aside
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about, all_sections
 from cluster.tools.console.app import build
@@ -71,11 +71,8 @@ class LiveDatacenter:
         """Return the result of ``work`` with the simulated world, which may let time pass."""
 
         def worked() -> T:
-            outer = asyncio._get_running_loop()
-            try:
+            with outer_loop_set_aside():
                 return work()
-            finally:
-                asyncio._set_running_loop(outer)
 
         return self.server.call(worked).result(60)
 
