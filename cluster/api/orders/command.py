@@ -7,8 +7,8 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Se
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
-from types import NoneType, UnionType
-from typing import Any, Union, get_args, get_origin, get_type_hints
+from types import NoneType
+from typing import Any, TypeAliasType, Union, get_args, get_origin, get_type_hints
 
 from cluster.api.connection import Connection
 from fusion.base.names import suggestion
@@ -182,8 +182,14 @@ def _parameters(function: Callable[..., object], part: str) -> Iterator[Paramete
 
 
 def _kinds(hint: Any) -> Iterator[Any]:
-    members = get_args(hint) if get_origin(hint) in (Union, UnionType) else (hint,)
-    return (each for each in members if each is not NoneType)
+    """Yield the types that ``hint`` allows, except for ``None``."""
+    if isinstance(hint, TypeAliasType):
+        yield from _kinds(hint.__value__)
+    elif get_origin(hint) is Union:
+        for member in get_args(hint):
+            yield from _kinds(member)
+    elif hint is not NoneType:
+        yield hint
 
 
 def _converted(word: str, kinds: Sequence[Any], place: str) -> object:
