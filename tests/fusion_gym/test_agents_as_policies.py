@@ -21,7 +21,7 @@ from fusion.agents import ConsolidationAgent, PlacementAgent
 
 class Fullest(PlacementAgent):
     def choose(self, observation, mask):
-        return np.where(mask, np.append(observation["hosts"][:, 4], 0), -1).argmax()
+        return np.where(mask, np.append(observation["hosts"][:, 4], [0]), -1).argmax()
 
 class Packs(ConsolidationAgent):
     def choose(self, observation, mask):

@@ -32,7 +32,7 @@ class Fullest(PlacementAgent):
         threading.Thread(target=time.time).start()
 
     def choose(self, observation, mask):
-        return int(np.where(mask, np.append(observation["hosts"][:, 4], 0), -1).argmax())
+        return int(np.where(mask, np.append(observation["hosts"][:, 4], [0]), -1).argmax())
 
 class FailsAtFirst(Fullest):
     def __init__(self): self.asked = 0

@@ -44,6 +44,10 @@ class System(ModuleType):
         """Python makes each module with the class of ``sys``; they are to stay plain ones."""
         return ModuleType(*arguments)
 
+    def __getattr__(self, name):
+        """Without this method, Python optimises ``sys.platform`` to skip the property below."""
+        raise AttributeError(f"module 'sys' has no attribute {name!r}")
+
     @property
     def platform(self):
         return "darwin" if module_of(sys._getframe(1)).startswith("cluster") else "linux"
