@@ -29,7 +29,7 @@ def joined[Scalar: np.generic](columns: Sequence[NDArray[Scalar]]) -> NDArray[Sc
 
     The result is read-only. Without any column it is an empty column of floats.
     """
-    together = b"".join(columns)  # type: ignore[arg-type]  # they are buffers
+    together = b"".join(columns)
     return np.frombuffer(together, columns[0].dtype if columns else np.float64)
 
 
@@ -37,7 +37,7 @@ def sums(row: Ints, values: NDArray[np.float64 | np.int64], rows: int) -> Floats
     """Return, for each of ``rows`` rows, the sum of the ``values`` whose ``row`` it is."""
     if not len(values):  # bincount ignores the type of its weights if there are none
         return np.zeros(rows)
-    return np.bincount(row, values, rows)  # type: ignore[return-value]  # weights make it float
+    return np.bincount(row, values, rows)
 
 
 def filled(rows: int, value: int) -> Ints:

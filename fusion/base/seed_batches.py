@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Any
 
 import numpy as np
 from numpy.random.bit_generator import ISeedSequence
@@ -17,7 +18,7 @@ class StirredSeed(ISeedSequence):
     def __init__(self, words: NDArray[np.uint64]) -> None:
         self._words = words
 
-    def generate_state(self, n_words: int, dtype: object = np.uint64) -> NDArray[np.uint64]:
+    def generate_state(self, n_words: int, dtype: object = np.uint64) -> NDArray[Any]:
         return self._words
 
 

@@ -16,7 +16,7 @@ import gc
 import math
 import sys
 from collections import Counter, deque
-from collections.abc import AsyncGenerator, Callable, Coroutine, Generator, Iterator, Sequence
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator, Sequence
 from contextlib import nullcontext
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
@@ -194,11 +194,14 @@ class VirtualLoop(asyncio.AbstractEventLoop):
 
     def create_task[T](
         self,
-        coro: Generator[Any, None, T] | Coroutine[Any, Any, T],
+        coro: Coroutine[Any, Any, T],
         *,
         name: str | None = None,
         context: Context | None = None,
+        eager_start: bool | None = None,
     ) -> asyncio.Task[T]:
+        if eager_start:
+            raise NotImplementedError("a task's first step can't run before its party owns it")
         task = asyncio.Task(coro, loop=self, name=name, context=context)
         party = PARTY.get() if context is None else context.get(PARTY)
         (party or self.world).owns(task)

@@ -84,7 +84,7 @@ class SkippedScrapes:
 
 def _values_of(rows: Ints, scrape: Scrape, series: int) -> Floats:
     """Return the values of ``rows`` in ``scrape``; not a number where it lacks one."""
-    values = np.full(series, np.nan)
+    values: Floats = np.full(series, np.nan)
     values[scrape.rows] = scrape.values
     return values[rows]
 

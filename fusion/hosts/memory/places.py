@@ -246,7 +246,8 @@ def spread(total: Ints, room: Ints, host: Ints) -> Ints:
     ends = np.floor(upto * total[host] + 0.5).astype(np.int64)  # exact for the last guest of a host
     begins = np.concatenate(([0], ends[:-1]))
     begins[1:][host[1:] != host[:-1]] = 0
-    return np.minimum(ends - begins, room)
+    shares: Ints = ends - begins
+    return np.minimum(shares, room)
 
 
 def _limit(frames: Ints, mechanism: Mechanism) -> Ints:

@@ -156,7 +156,8 @@ def _puzzle(draft: Draft, hosts: Ints, units: list[Unit], tolerance: float) -> P
     may = np.logical_and.reduceat(alone, starts, axis=0)
     sizes, held, most = draft.sizes[:, rows], draft.held[:, hosts], draft.most[:, hosts].copy()
     if DEMAND not in draft.costs.loads:  # other loads are not balanced at the expense of processors
-        most[DEMAND] = np.maximum(draft.capacity[DEMAND, hosts], held[DEMAND])
+        capacity_mhz: Floats = draft.capacity[DEMAND, hosts]
+        most[DEMAND] = np.maximum(capacity_mhz, held[DEMAND])
     if draft.ruled:
         for number, unit in enumerate(units):
             if not draft.has_rules(unit):

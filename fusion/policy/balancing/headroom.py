@@ -34,7 +34,7 @@ def unserved(demand: Floats, capacity: Floats, variance: Floats | float = 0.0) -
     """
     surge = np.sqrt((SURGE * capacity) ** 2 + np.maximum(variance, 0.0))
     room = capacity - demand
-    found = surge * np.exp(-np.maximum(room, 0.0) / surge)
+    found: Floats = surge * np.exp(-np.maximum(room, 0.0) / surge)
     shortfall = np.maximum(-room, 0.0)
     found += shortfall * (1 + _SHORTFALL_WEIGHT / 2 * shortfall / capacity)
     return found

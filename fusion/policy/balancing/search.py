@@ -65,7 +65,7 @@ class Puzzle:
 
     def excess(self, held: Floats) -> Floats:
         """Return the load ``[W]`` beyond the tolerance, summed over hosts, as a share of one."""
-        return self._beyond(held).sum(axis=(1, 2))  # type: ignore[no-any-return]
+        return self._beyond(held).sum(axis=(1, 2))
 
     def far(self, held: Floats) -> Bools:
         """Return the hosts ``[H]`` with a load beyond the tolerance."""

@@ -173,7 +173,7 @@ def missing(numbers: Ints, first: ArrayLike, last: ArrayLike) -> Ints:
     starts, ends = np.asarray(first, dtype=np.int64), np.asarray(last, dtype=np.int64)
     order = np.argsort(starts, kind="stable")
     # Of all runs that begin at or before a number, only the one with the highest end matters.
-    reach = np.concatenate(([0], np.maximum.accumulate(ends[order])))
+    reach: Ints = np.concatenate(([0], np.maximum.accumulate(ends[order])))
     begun = np.searchsorted(starts[order], numbers, side="right")
     return numbers[reach[begun] < numbers]
 
