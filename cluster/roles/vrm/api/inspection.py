@@ -69,6 +69,7 @@ class TaskFact(NamedTuple):
     ended: bool
     ended_s: float
     entity_name: str
+    mode: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -234,6 +235,7 @@ class VrmInspection:
                 task.ended,
                 task.ended_s,
                 task.entity_name,
+                task.mode,
             )
             for task in self._tasks.all()
         ]

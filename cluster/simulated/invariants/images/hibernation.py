@@ -11,6 +11,7 @@ from cluster.roles.agent.hibernation.memory_image import MemoryImageReader
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.inventory.image_orders import HIBERNATE, WAKE
+from cluster.roles.vrm.snapshots.restoring import WAKES
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import images_pb2
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
@@ -141,9 +142,10 @@ def _ordered_s(facts: VrmInspection, number: int) -> float:
 
 
 def _restored_s(facts: VrmInspection, number: int) -> float:
-    """Return the instant at which the VM last returned to a snapshot; 0 if it never has."""
-    own = (task for task in facts.tasks() if task.entity == vm_id(number))
-    return max((task.ended_s for task in own if task.kind == _RESTORE), default=0.0)
+    """Return the instant at which the VM last got a snapshot's memory back; 0 if it never has."""
+    entity = vm_id(number)
+    restores = (task for task in facts.tasks() if task.kind == _RESTORE and task.entity == entity)
+    return max((task.ended_s for task in restores if task.mode.endswith(WAKES)), default=0.0)
 
 
 def last_entries(
