@@ -28,6 +28,7 @@ def _kinds(*mechanisms: FaultMechanism, of: tuple[PartyRole, ...] = ()) -> froze
 
 _OF_NETWORKS = _kinds(FaultMechanism.LINK, FaultMechanism.UPLINK, FaultMechanism.SITE)
 _IMPAIRING = frozenset({FaultKind.SLOW_LINK, FaultKind.LOSSY_LINK, FaultKind.BANDWIDTH})
+_OF_HOSTS = _kinds(of=(PartyRole.HOST,))
 _OF_NODES = _kinds(of=(PartyRole.VRM_NODE, PartyRole.ARRAY_NODE))
 #: The manual's limit for the takeover in a pair. A node that is back empty can't shorten it.
 _TAKEOVER_HEARTBEATS = 7
@@ -82,10 +83,13 @@ def disturbed(
 
 def _held_output(truth: Truth) -> list[Period]:
     """Return when a protected VM may hold its output for a lost standby, for longer than usual."""
-    settings = (vm.spec.fault_tolerance for vm in truth.world.datacenter.vms)
-    timeout_s = max((it.timeout_s for it in settings if it), default=0.0)
-    losses = truth.faults(_kinds(of=(PartyRole.HOST,))) if timeout_s > ERROR_S else []
-    return [(from_s, from_s + timeout_s + retry_s(truth)) for from_s, _ in losses]
+    periods = []
+    for span in (span for site in truth.world.sites for span in site.faults):
+        if span.fault.kind in _OF_HOSTS:
+            timeout_s = truth.standby_timeout_s(span.fault.targets, span.began_s)
+            if timeout_s > ERROR_S:
+                periods.append((span.began_s, span.began_s + timeout_s + retry_s(truth)))
+    return periods
 
 
 def without_gateway(truth: Truth) -> list[Period]:

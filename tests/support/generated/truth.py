@@ -69,6 +69,8 @@ class Truth:
         #: VMs that operators want to run, at each site and over time.
         self._wanted_by_site: dict[Scene, frozenset[str]] = {}
         self._wanted = [(-math.inf, frozenset[str]())]
+        #: Hosts with a standby, each with the ``timeout`` of its pair, over time.
+        self._standbys = [(-math.inf, frozenset[tuple[str, float]]())]
         self._followed: set[HostSwitches] = set()
 
     @property
@@ -88,6 +90,7 @@ class Truth:
         self._follow_ports(scene)
         if scene.world is self.world:
             self._note_failures(scene)
+            self._note_standbys()
             self.cuts.read(self.world)
         self._note_wishes(scene)
         self._by_site[scene] = _guests_of(scene)
@@ -113,7 +116,7 @@ class Truth:
             self._wanted.append((self.world.loop.now_s, anywhere))
 
     def wanted_periods(self, vm: str) -> list[Period]:
-        """Return when operators wanted ``vm`` to run. Only this comes from the VRM."""
+        """Return when operators wanted ``vm`` to run, which only the VRM knows."""
         pairs = pairwise([*self._wanted, (math.inf, frozenset())])
         return within([(from_s, to_s) for (from_s, it), (to_s, _) in pairs if vm in it], ALWAYS)
 
@@ -143,6 +146,31 @@ class Truth:
     def failures_in(self, vm: str, period: Period) -> list[float]:
         """Return when a guest was found crashed, hung or frozen, or had just lost its host."""
         return [at_s for at_s in self._failed_s[vm] if period[0] <= at_s <= period[1]]
+
+    def _note_standbys(self) -> None:
+        if (facts := self.world.vrm_facts) is None:
+            return
+        standbys = frozenset(
+            (pair.standby.name, pair.vm.spec.fault_tolerance.timeout_s)
+            for pair in facts.pairs()
+            if pair.under_way and pair.standby and pair.vm.spec.fault_tolerance
+        )
+        if standbys != self._standbys[-1][1]:
+            self._standbys.append((self.world.loop.now_s, standbys))
+
+    def standby_timeout_s(self, hosts: Collection[str], at_s: float) -> float:
+        """Return the longest ``timeout`` of the pairs that had their standby on ``hosts``."""
+        around = (at_s, at_s + self.error_s)
+        return max(
+            (
+                timeout_s
+                for (from_s, standbys), (to_s, _) in pairwise([*self._standbys, (math.inf, ())])
+                if within([(from_s, to_s)], around)
+                for host, timeout_s in standbys
+                if host in hosts
+            ),
+            default=0.0,
+        )
 
     def _follow_ports(self, scene: Scene) -> None:
         """A port can be open for less than a heartbeat, and let one answer through."""

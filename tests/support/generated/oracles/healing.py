@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import fnmatch
+import math
 import re
 
 from cluster import Datacenter
@@ -13,6 +14,7 @@ from fusion.availability.services.spec import groups_of
 from fusion.storage.pool_spec import Condition
 from fusion.vms.states import vm_id
 from tests.support.generated.bounds import ServiceBounds
+from tests.support.generated.periods import within
 from tests.support.generated.plans import Plan
 from tests.support.generated.truth import Truth
 
@@ -50,8 +52,7 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
     unstarted = {it["vm"] for it in dc.alarms.to_dicts() if _is_final_start(it, plan)}
     lost = {vm_id(it) for it in unserved_vms(truth.world, Condition.LOST)}
     unstarted.update(it["name"] for it in vms if it["id"] in lost)
-    for task in tasks:  # a power-off that was refused halfway names the guests that it leaves off
-        unstarted.update(re.findall(r"[\w-]+", (task["reason"] or "").partition(_STAY_OFF)[2]))
+    unstarted.update(vm for task in tasks for vm in left_off_by(task, truth))
     alarms = [it for it in alarms if not (it["name"] == "vm.start" and it["vm"] in unstarted)]
     vms = [it for it in vms if not (it["name"] in unstarted and it["state"] == "stopped")]
     return {
@@ -63,6 +64,15 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
             f"{it['name']}: {it['message']}" for it in alarms if not _has_cause(it, dc, truth, plan)
         ],
     }
+
+
+def left_off_by(task: Row, truth: Truth) -> list[str]:
+    """Return the guests that a failed host task has left off, and nobody has started since."""
+    named = re.findall(r"[\w-]+", (task["reason"] or "").partition(_STAY_OFF)[2])
+    if not named:
+        return []
+    afterwards = (task["ended_s"] + truth.error_s, math.inf)
+    return [vm for vm in named if not within(truth.wanted_periods(vm), afterwards)]
 
 
 def _is_final_start(alarm: Row, plan: Plan) -> bool:
