@@ -13,6 +13,7 @@ from cluster.files.importers.loads.matching import VmFinder
 from cluster.files.importers.places import sheets_of
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Columns, Row, table_of
+from cluster.system.file_names import check_accessible
 from fusion.base.names import format_names
 from fusion.errors import InvalidInput
 from fusion.units import format_count
@@ -60,6 +61,7 @@ def parse_waves(written: str) -> int | Path:
     text = written.strip()
     if not text.isdecimal():
         if not Path(text).is_file():
+            check_accessible(Path(text))
             raise InvalidInput(
                 f"--waves: {written!r} is neither a number of waves nor a file; use a number such "
                 "as 4, or a table with the columns VM and wave"

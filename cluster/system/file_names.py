@@ -5,6 +5,7 @@ The usual file systems of Windows and macOS ignore case, and so does a drive of 
 
 from __future__ import annotations
 
+import errno
 import os
 import re
 import sys
@@ -40,6 +41,20 @@ def backslash_hint(written: str) -> str:
     if PureWindowsPath(written).drive:
         return "; this is a Windows path, so use a relative one with forward slashes (/)"
     return "; use forward slashes instead of backslashes: " + written.replace("\\", "/")
+
+
+def check_accessible(path: Path) -> None:
+    """Raise ``InvalidInput`` if the system refuses to say whether ``path`` exists.
+
+    Call it before you report a path as missing, since ``Path.exists`` is false for these too.
+    """
+    try:
+        path.stat()
+    except OSError as error:
+        if error.errno in (errno.EACCES, errno.EPERM, errno.ENAMETOOLONG):
+            raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
+    except ValueError:  # a null character, which no file name has
+        pass
 
 
 def written_from(folder: Path, path: Path) -> str:

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import grpc
 
+from cluster.system.file_names import check_accessible
 from fusion.errors import Refused
 
 #: Name in every certificate of a datacenter, on all machines.
@@ -95,6 +96,7 @@ def from_environment() -> Tls:
                 f"every node (the certificate must name '{COMMON_NAME}')"
             )
         if not Path(path).is_file():
+            check_accessible(Path(path))
             raise Refused(f"{variable}: there is no file {path}")
         paths.append(path)
     return Tls(*paths)

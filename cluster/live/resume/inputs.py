@@ -9,6 +9,7 @@ from cluster.files.datacenter.loader import source_files
 from cluster.files.saved_states.folder import digest_of
 from cluster.files.saved_states.manifest import LaunchInputs, LaunchOptions
 from cluster.runtime.policies.loading import references
+from cluster.system.file_names import check_accessible
 from fusion.errors import Refused
 from fusion.spec import Datacenter
 
@@ -40,6 +41,7 @@ def check_policies(datacenter: Datacenter) -> None:
     """Raise ``Refused`` if the file of a policy is missing."""
     for file in policy_files(datacenter):
         if not file.is_file():
+            check_accessible(file)
             raise Refused(
                 f"datacenter {datacenter.name} uses the policy {file}, which is missing; restore "
                 "that file"

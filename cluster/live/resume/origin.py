@@ -25,7 +25,7 @@ from cluster.live.run.run_state import home
 from cluster.live.run.saved_datacenter import file_of
 from cluster.roles.resume import preparation
 from cluster.system import shell
-from cluster.system.file_names import has_separator
+from cluster.system.file_names import check_accessible, has_separator
 from fusion.base.names import suggestion
 from fusion.base.time_status import check_new_speed
 from fusion.errors import FusionError, NotFound, Refused
@@ -167,6 +167,7 @@ def _is_newer(state: Path, run: Path) -> bool:
 def _read(folder: Path) -> ResumeOrigin:
     """Return the saved state or the run in ``folder``. Raises ``FusionError``."""
     if not folder.is_dir():
+        check_accessible(folder)
         raise NotFound(f"--state: there is no folder {folder}")
     if not is_run(folder) or (folder / MANIFEST).exists():
         state = read_state(folder)

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Protocol
 
+from cluster.system.file_names import check_accessible
 from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
 from cluster.tools.console.older_events import with_takeovers
@@ -123,6 +124,7 @@ def _checked(folder: Path) -> Path:
             "browser"
         )
     if not folder.is_dir():
+        check_accessible(folder)
         raise InvalidInput(f"{folder}: no such folder; {_ADVICE}")
     return folder.resolve()
 

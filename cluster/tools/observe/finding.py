@@ -8,7 +8,7 @@ from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import home, running
 from cluster.live.run.saved_datacenter import file_of
 from cluster.simulated.runs.manifest import MANIFEST
-from cluster.system.file_names import has_separator
+from cluster.system.file_names import check_accessible, has_separator
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES
 from cluster.tools.observe.recorded_runs import is_recorded_run
 from cluster.tools.support.runs import Run, find_run, run_in
@@ -45,6 +45,7 @@ def find_subject(what: str | None) -> Run | Path:
             return find_run(what, None)
         except NothingRuns as error:
             raise NothingRuns(f"{error}; there is no folder {what} either") from None
+    check_accessible(folder / MANIFEST)
     raise InvalidInput(f"{folder}: {_why_no_record(folder)}")
 
 

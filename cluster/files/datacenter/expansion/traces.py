@@ -16,7 +16,7 @@ from cluster.files.traces.formats import Format, is_planetlab, read, recognised,
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.whole_percents import read_whole_percents
 from cluster.system import shell
-from cluster.system.file_names import backslash_hint
+from cluster.system.file_names import backslash_hint, check_accessible
 from fusion.errors import InvalidInput
 from fusion.spec import Trace
 from fusion.units import format_count, format_duration
@@ -137,11 +137,9 @@ class TraceFinder:
     def _find(self, written: str, way_out: str) -> Path:
         for place in self._places:
             path = place / written
-            try:
-                if path.exists():
-                    return path
-            except OSError as error:  # an impossible name, or a folder without permission
-                raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
+            if path.exists():
+                return path
+            check_accessible(path)
         searched = ", ".join(str(place) for place in self._places)
         usual = f"; set FUSION_DATASETS to the folder that contains it, or {way_out}"
         hint = backslash_hint(written) or usual

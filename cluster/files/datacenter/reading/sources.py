@@ -10,7 +10,7 @@ from cluster.files.datacenter.reading.similar_files import SUFFIXES, hint_for_mi
 from cluster.files.datacenter.reading.text import read_text
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError, did_you_mean
 from cluster.system import shell
-from cluster.system.file_names import backslash_hint, has_separator
+from cluster.system.file_names import backslash_hint, check_accessible, has_separator
 from fusion.base.valid_names import usable
 from fusion.errors import InvalidInput
 
@@ -87,6 +87,10 @@ def _scenario(name: str, folder: Path) -> str:
     if hint := backslash_hint(name):
         raise DatacenterFileError([f"{name} is neither a file nor a packaged scenario{hint}"])
     if name not in scenarios():
+        try:
+            check_accessible(folder / name)
+        except InvalidInput as error:
+            raise DatacenterFileError([str(error)]) from None
         file = with_ending(str(folder / name)) if name else None
         hint = (
             f"did you mean {file.name}?" if file else did_you_mean(name, scenarios(), "available")

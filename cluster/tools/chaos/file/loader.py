@@ -22,7 +22,7 @@ from cluster.files.datacenter.schema.mistakes import (
 )
 from cluster.files.datacenter.schema.readers import Flaw, Unreadable
 from cluster.files.datacenter.schema.schema import LATER_NAMES, DatacenterFile
-from cluster.system.file_names import backslash_hint
+from cluster.system.file_names import backslash_hint, check_accessible
 from cluster.tools.chaos.experiments import experiments, packaged_folder
 from cluster.tools.chaos.file.checks import check
 from cluster.tools.chaos.file.expansion import checks_of, expand
@@ -209,6 +209,7 @@ def _datacenter_of(file: ExperimentFile, folder: Path | None) -> str:
     if file.datacenter is not None:
         path = (folder or Path()) / file.datacenter
         if not path.is_file():
+            check_accessible(path)
             usual = "; the path must be relative to this experiment's folder"
             hint = backslash_hint(file.datacenter) or usual
             raise ExperimentFileError([f"datacenter: {path} is not a file{hint}"])

@@ -404,6 +404,7 @@ def test_sources_that_cannot_be_read(tmp_path: Path) -> None:
         f"{tmp_path}/latn.yaml": f"No such file or directory; did you mean {latin}?",
         f"{tmp_path}/latin": f"No such file or directory; did you mean {latin}?",
         "demo.yaml": "demo is packaged, so you can get a copy with 'fusion example demo'",
+        "x" * 300: "cannot be read: File name too long",
         "x" * 300 + ".yaml": "cannot be read: File name too long",
         str(latin): "latin.yaml is not UTF-8 text; save it as UTF-8",
     }.items():
