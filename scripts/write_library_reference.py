@@ -118,7 +118,8 @@ def _alias(module: ModuleType, name: str) -> str:
     for node in tree.body:
         if isinstance(node, ast.ImportFrom) and name in [each.name for each in node.names]:
             return _alias(sys.modules[str(node.module)], name)
-    number = next(at for at, line in enumerate(lines, 1) if re.match(rf"{name}\b", line))
+    definition = re.compile(rf"(type )?{name}\b")
+    number = next(at for at, line in enumerate(lines, 1) if definition.match(line))
     return _text(_comment(lines, number))
 
 

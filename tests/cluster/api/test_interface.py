@@ -73,6 +73,8 @@ def functions(kind):
 
 
 def types_in(hint):
+    if isinstance(hint, typing.TypeAliasType) and hint is not cluster.Json:  # it contains itself
+        hint = hint.__value__
     yield typing.get_origin(hint) or hint
     if typing.get_origin(hint) is not typing.Literal:
         for inner in typing.get_args(hint):
@@ -82,11 +84,13 @@ def types_in(hint):
 
 def test_all_types_are_public_and_none_is_any():
     hints = {kind.__name__: fields_of(kind) for kind in CLASSES if issubclass(kind, Fields)}
-    for function in (each for kind in CLASSES for each in functions(kind)):
-        assert function.__doc__, function.__qualname__
-        hints[function.__qualname__] = typing.get_type_hints(
-            function, localns=vars(cluster.api.public)
-        )
+    for kind in CLASSES:
+        parameters = {each.__name__: each for base in kind.__mro__ for each in base.__type_params__}
+        for function in functions(kind):
+            assert function.__doc__, function.__qualname__
+            hints[function.__qualname__] = typing.get_type_hints(
+                function, localns=vars(cluster.api.public) | parameters
+            )
     wrong = {
         f"{place}.{name}: {kind}"
         for place, found in hints.items()
