@@ -97,9 +97,6 @@ def datacenter(
 ) -> Iterator[Datacenter]:
     """A new datacenter whose VMs run: the one that the marker ``datacenter`` names, or demo."""
     try:
-        from cluster.api.grpc_process import import_grpc_quietly
-
-        import_grpc_quietly()
         from cluster.api.fixture import start_datacenter
         from fusion.errors import FusionError
     except ModuleNotFoundError as error:

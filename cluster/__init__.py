@@ -25,9 +25,6 @@ else:
         return [*globals(), *_public()]
 
     def _public() -> dict[str, object]:
-        from cluster.api.grpc_process import import_grpc_quietly
-
-        import_grpc_quietly()
         from cluster.api import public
 
         return {name: value for name, value in vars(public).items() if name[0].isupper()}

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from cluster.api.grpc_process import check_grpc_works
+from cluster.api.grpc_process import prepare_grpc
 from cluster.api.served.entrance import SiteEntrance
 from cluster.api.served.ports import PartyPorts, metrics_url
 from cluster.api.served.threads import Threads
@@ -55,7 +55,7 @@ class ServedSite:
     def open_grpc(self, numbers: Mapping[str, int] | None = None) -> None:
         from cluster.api.served.grpc_port import GrpcPort
 
-        check_grpc_works()
+        prepare_grpc()
         with self._turn():
             if self.grpc is None:
                 open_port = partial(GrpcPort, self.entrance, self._threads)

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from contextlib import ExitStack, closing
 from dataclasses import replace
 
-from cluster.api.grpc_process import check_grpc_works
+from cluster.api.grpc_process import prepare_grpc
 from cluster.api.sources import Beginning
 from cluster.api.worlds.launcher_process import launcher_arguments, program_arguments
 from cluster.api.worlds.loop_thread import LoopThread
@@ -26,7 +26,7 @@ def launched(
     beginning: Beginning, *, speed: float | None, ray_address: str | None, observe: bool
 ) -> RemoteDriver:
     """Return the driver of a new datacenter once that is up. Raises ``FusionError``."""
-    check_grpc_works()
+    prepare_grpc()
     notes: list[str] = []
     with ExitStack() as held:
         source, further = _source(beginning, speed, held)

@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 
 from cluster.api.connection import Connection
-from cluster.api.grpc_process import check_grpc_works
+from cluster.api.grpc_process import prepare_grpc
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.driver import Driver, Operation
 from cluster.api.worlds.keeping import check_savable, save_state
@@ -41,7 +41,7 @@ class RemoteDriver(Driver):
     """
 
     def __init__(self, run: RunState, end: Callable[[], None] = lambda: None) -> None:
-        check_grpc_works()
+        prepare_grpc()
         super().__init__(run.datacenter)
         self.bind_to_process()
         self.state = run
