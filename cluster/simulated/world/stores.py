@@ -74,6 +74,11 @@ class SimulatedStore(sqlite3.Connection):
             self._disk.keep(self)
             super().close()
 
+    def __del__(self) -> None:
+        """Discard the store. The role of an abandoned world may still call ``close`` later."""
+        self.is_open = False
+        super().close()
+
 
 class SimulatedStores:
     """``cluster.runtime.stores.Stores`` of one incarnation, over the disk of its node."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import sqlite3
 from collections.abc import Callable, Iterator
 
@@ -292,3 +293,19 @@ def test_a_process_may_be_killed_while_it_hangs(nodes: Nodes) -> None:
     assert nodes.asked == []
     assert actor.process.party.open_tasks() == []
     assert nodes.loop.frozen == 0
+
+
+def test_a_role_can_close_its_store_after_the_garbage_collector(monkeypatch):
+    def role(store, cycle):
+        try:
+            yield
+        finally:
+            store.close()
+
+    errors, cycle = [], []
+    monkeypatch.setattr("sys.unraisablehook", errors.append)
+    cycle.append(role(MemoryDisk().open("array"), cycle))
+    next(cycle[0])
+    del cycle
+    gc.collect()
+    assert [it.exc_value for it in errors] == []
