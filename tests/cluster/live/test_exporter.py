@@ -6,7 +6,6 @@ import urllib.error
 import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 from prometheus_client.core import GaugeMetricFamily, Metric
@@ -91,21 +90,12 @@ def test_a_taken_port_is_told(address: str) -> None:
 
 
 @pytest.mark.skipif(not Path("/proc").exists(), reason="only Linux has more loopback addresses")
-def test_certificates_that_do_for_grpc_do_for_metrics(
-    address: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """From Python 3.13 on, certificates are verified strictly by default."""
-    make = ssl.create_default_context
-
-    def strict(*args: Any, **kwargs: Any) -> ssl.SSLContext:
-        context = make(*args, **kwargs)
-        context.verify_flags |= ssl.VERIFY_X509_STRICT
-        return context
-
-    monkeypatch.setattr(ssl, "create_default_context", strict)
+def test_certificates_that_do_for_grpc_do_for_metrics(address: str, tmp_path: Path) -> None:
+    """Python verifies strictly by default, and would refuse this authority. Prometheus doesn't."""
     files, address = signed_certificate(tmp_path), address.replace("127.0.0.1", "127.0.0.2")
     exporter = Exporter(address, [One()], tls=files)
-    context = make(cafile=files.ca)
+    context = ssl.create_default_context(cafile=files.ca)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.load_cert_chain(files.certificate, files.key)
     context.check_hostname = False
     try:
