@@ -3,7 +3,7 @@ apiVersion: ray.io/v1
 kind: RayCluster
 metadata: {{- include "fusion.metadata" (list . "") | nindent 2 }}
 spec:
-  rayVersion: "2.60.0"
+  rayVersion: "2.61.0"
   upgradeStrategy: {type: Recreate}
   headGroupSpec:
     rayStartParams: {{- include "fusion.rayHeadParameters" . | nindent 6 }}
