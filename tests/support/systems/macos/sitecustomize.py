@@ -94,6 +94,7 @@ for owner, names in MISSING:
 for name in ("stat", "lstat", "listdir", "scandir", "readlink", "open"):
     setattr(os, name, without_proc(getattr(os, name)))
 builtins.open = io.open = without_proc(io.open)
+os.process_cpu_count = os.cpu_count  # as wherever sched_getaffinity is missing
 os.fork = refuse_fork
 resource.getrlimit = getrlimit
 resource.setrlimit = setrlimit
