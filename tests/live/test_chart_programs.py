@@ -135,8 +135,14 @@ def test_a_killed_launcher_that_is_started_again_launches_again(
 ) -> None:
     before = up(pods, folder)
     pods.kill(launcher)
-    wait_until_ready(pods, pods.start("head", "launcher"))
-    eventually("another run", lambda: run_of(folder).folder != before.folder, LAUNCH_S)
+    restarted = pods.start("head", "launcher")
+
+    def has_another_run() -> bool:
+        assert restarted.poll() is None, pods.log("head", "launcher")
+        return run_of(folder).folder != before.folder
+
+    eventually("another run", has_another_run, LAUNCH_S)
+    wait_until_ready(pods, restarted)
     after = up(pods, folder)
     assert {process.what for process in after.processes} >= {"vrm", "h-1", "h-2", "h-3"}
     assert not {p.pid for p in before.processes} & {p.pid for p in after.processes}
