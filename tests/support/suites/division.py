@@ -20,7 +20,7 @@ from tests.support.suites.times import function_of
 SHORT, LONG, NIGHTLY = SUITES = ("short", "long", "nightly")
 
 #: Recorded seconds of the short suite without its launches.
-SHORT_S = 140.0
+SHORT_S = 80.0
 #: Share of them that planted bugs may take.
 PLANTED_SHARE = 0.25
 #: Share of the files that it has a case of, whatever that takes. The slowest would use up all time.
@@ -32,11 +32,11 @@ SHORT_LAUNCHES = (
     "tests/systems/test_readme.py",
 )
 #: Recorded seconds of the cases without a launch that each long run has, beside its slice.
-LONG_S = 850.0
+LONG_S = 500.0
 #: Allowance of a function in the long suite.
 LONG_ALLOWANCE_S = 1.0
 #: Estimated seconds of the new cases without a launch, in the short suite and in each long run.
-NEW_SHORT_S = 25.0
+NEW_SHORT_S = 15.0
 NEW_LONG_S = 60.0
 #: Estimated seconds of the new cases with a launch in each long run.
 NEW_LAUNCHES_S = 90.0
