@@ -111,5 +111,6 @@ class TimeControl:
 def _status(state: pb.TimeState) -> TimeStatus:
     values = {each.name: getattr(state, each.name) for each in fields(TimeStatus)}
     obstacles = tuple(Obstacle(each.why, each.lasted_s) for each in state.quiet.not_skipped)
-    quiet = SkippedTime(state.quiet.skipped_s, obstacles) if state.HasField("quiet") else None
-    return TimeStatus(**values | {"quiet": quiet})
+    skipped = SkippedTime(state.quiet.skipped_s, obstacles)
+    values["quiet"] = skipped if state.HasField("quiet") else None
+    return TimeStatus(**values)

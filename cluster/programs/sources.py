@@ -18,6 +18,7 @@ import time
 from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
+from typing import Any
 
 from cluster.programs.guest import Guest
 from cluster.programs.messages import FromHost, GuestEvent, ToHost
@@ -99,7 +100,8 @@ class Sources:
         self.received(source, message)
         has_address_changed = False
         for fields in message.get("facts", ()):
-            fact = GuestFact(**fields | {"state": GuestState(fields["state"])})
+            values: dict[str, Any] = fields | {"state": GuestState(fields["state"])}
+            fact = GuestFact(**values)
             self._feed_by_host[fact.host] = feed
             has_address_changed |= self._record_fact(source, fact)
         if has_address_changed:

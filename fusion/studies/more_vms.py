@@ -203,7 +203,8 @@ def _places_left(units: Units, unit: int, left: Floats) -> Ints:
     need = units.needs[unit]
     wanted, mask = need > 0, units.at_launch.masks[units.mask_of[unit]]
     count = np.floor(np.maximum(left[:, wanted], 0.0) / need[wanted]).min(axis=1)
-    return np.where(mask, count, 0).astype(np.int64)
+    places: Ints = np.where(mask, count, 0).astype(np.int64)
+    return places
 
 
 def _in_order(

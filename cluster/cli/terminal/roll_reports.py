@@ -58,7 +58,8 @@ def _done(roll: Row) -> str:
 
 
 def _columns(whole: Row) -> list[Column]:
-    rows = [*whole["hosts"], whole | {"host": "total"}]
+    total: Row = whole | {"host": "total"}
+    rows = [*whole["hosts"], total]
 
     def times(title: str, key: str, dispensable: int = 0) -> Column:
         cells = ["unknown" if row[key] is None else format_duration(row[key]) for row in rows]

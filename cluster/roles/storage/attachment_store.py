@@ -45,7 +45,10 @@ class AttachmentStore:
     def load(self) -> list[tuple[VolumeId, int, int, int]]:
         """Return identities with the VM (0: none), the index there, and the attachment."""
         rows = self._connection.execute("SELECT * FROM attachments ORDER BY number, position")
-        found = [(VolumeId(number, place), *where) for number, place, *where in rows]
+        found = [
+            (VolumeId(number, position), vm_number, index, attachment)
+            for number, position, vm_number, index, attachment in rows
+        ]
         for volume_id, vm_number, index, _ in found:
             self._place(volume_id, vm_number, index)
         return found

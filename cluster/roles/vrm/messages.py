@@ -56,7 +56,7 @@ def states_answer(
         cpu_used_mhz=usage.cpu_used_mhz[rows].tolist(),
         cpu_demand_mhz=usage.cpu_demand_mhz[rows].tolist(),
         vms=hosts.vms[rows].tolist(),
-        vm_state=states.tolist(),
+        vm_state=states.tolist(),  # type: ignore[arg-type]  # the protocol's own numbers
         host_row=host_row.tolist(),
         names=names,
         generation=generation,

@@ -41,7 +41,7 @@ class RequestDispatcher:
 
     def __init__(self, connection: Connection, *controls: Control) -> None:
         self._connection = connection
-        self._questions: Mapping[str, tuple[Right, Question]] = {
+        self._questions: dict[str, tuple[Right, Question]] = {
             # These two released requests return the details that the page's forms need.
             "vm.look": (Right.VIEW, self._describe_vm),
             "vm.defaults": (Right.VIEW, self._describe_new_vm),

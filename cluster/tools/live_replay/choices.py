@@ -38,7 +38,8 @@ def _of_starts(
     """Yield the hosts on which VMs started: those that they left next, or have at the end."""
     starts = store.execute(_STARTS).fetchall()
     last = dict(store.execute("SELECT name, host FROM vms"))
-    then = sorted([*((at_s, vm, here) for at_s, vm, here, _ in moves), *((*s, "") for s in starts)])
+    departures = [(at_s, vm, here) for at_s, vm, here, _ in moves]
+    then = sorted(departures + [(at_s, vm, "") for at_s, vm in starts])
     for at_s, vm in starts:
         later = (here for moved_s, name, here in then if name == vm and moved_s > at_s)
         host = next(later, last.get(vm, ""))

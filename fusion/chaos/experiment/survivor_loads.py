@@ -82,9 +82,10 @@ def _overload(
     full_mhz = np.array([spec.work_vcpus * spec.vcpu_mhz for spec in specs])
     demand_mhz = _load_shares(members, instants_s, evidence, site) * full_mhz
     own_mhz = is_up * np.minimum(full_mhz, [spec.cpu.limit_mhz for spec in specs])
-    combine = np.sum if group.kind in _BALANCED else np.max
-    needed_mhz = combine(demand_mhz, axis=1)
-    left_mhz = combine(own_mhz, axis=1)
+    if group.kind in _BALANCED:
+        needed_mhz, left_mhz = demand_mhz.sum(axis=1), own_mhz.sum(axis=1)
+    else:
+        needed_mhz, left_mhz = demand_mhz.max(axis=1), own_mhz.max(axis=1)
     # With fewer members the service is down, which its figures show.
     is_reduced = (is_up.sum(axis=1) >= group.least) & ~is_up.all(axis=1)
     load = np.where(is_reduced, needed_mhz / np.maximum(left_mhz, 1.0), 0.0)

@@ -253,7 +253,8 @@ class BulkTraffic:
     def _until_end(self) -> Floats:
         """Return the bits until each flow ends."""
         rows, flows = self._flows.rows, self._flows.columns
-        return np.where(flows["ends"][rows], flows["left_bits"][rows], math.inf)
+        left_bits: Floats = np.where(flows["ends"][rows], flows["left_bits"][rows], math.inf)
+        return left_bits
 
     def _change(self) -> None:
         """Prepare for a change: the present rates end."""

@@ -61,7 +61,7 @@ def share_links(
         return Shares(weight * level, weight * offer)
     level, offer = np.empty(flows), np.empty(flows)
     for each in classes:
-        (rows,) = np.nonzero(priority == each)
+        rows = np.flatnonzero(priority == each)
         level[rows], offer[rows] = _levels(
             left, route.take(rows, 1), pull.take(rows, 1), own_level[rows]
         )

@@ -87,4 +87,5 @@ def waits_s(load: Floats, service_s: Floats, buffer: int) -> Floats:
     with np.errstate(divide="ignore", invalid="ignore"):
         mean_s = through[:, -1:] * service / (left_before * left)
         longest_s = buffer * service / left_before
-    return np.fmin(mean_s, longest_s)
+    wait_s: Floats = np.fmin(mean_s, longest_s)
+    return wait_s

@@ -83,11 +83,9 @@ def _deviations(draft: Draft, hosts: Ints, loads: Floats) -> list[float]:
     middle = start.sum() / count
     off = (loads - middle) * is_open[hosts][:, :, None]  # [M, 2, before and after]
     total = (start - middle).sum() + np.cumsum((off[:, :, 1] - off[:, :, 0]).sum(axis=1))
-    squares = ((start - middle) ** 2).sum()
-    squares = squares + np.cumsum((off[:, :, 1] ** 2 - off[:, :, 0] ** 2).sum(axis=1))
-    variance = np.append(
-        ((start - middle) ** 2).sum() / count, squares / count - (total / count) ** 2
-    )
+    first_squares = ((start - middle) ** 2).sum()
+    squares = first_squares + np.cumsum((off[:, :, 1] ** 2 - off[:, :, 0] ** 2).sum(axis=1))
+    variance = np.append(first_squares / count, squares / count - (total / count) ** 2)
     return np.sqrt(np.maximum(variance, 0.0)).tolist()  # type: ignore[no-any-return]
 
 

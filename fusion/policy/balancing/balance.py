@@ -55,7 +55,7 @@ def distances(draft: Draft) -> Floats:
     """Return the greatest distance of the loads of each host ``[H]`` from their means."""
     rows = list(draft.costs.loads)
     shares = draft.held[rows] / draft.capacity[rows]
-    middle = shares[:, draft.open].sum(axis=1) / max(draft.open.sum(), 1)
+    middle = shares[:, draft.open].sum(axis=1) / max(int(draft.open.sum()), 1)
     distance: Floats = np.abs(shares - middle[:, None]).max(axis=0)
     return distance
 

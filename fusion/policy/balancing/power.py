@@ -134,7 +134,7 @@ def _emptiable(draft: Draft) -> list[int]:
     fixed = np.bincount(draft.host[has_to_leave & ~(draft.free & draft.willing)], minlength=count)
     effort = sums(draft.host, vms.duration_s * has_to_leave, count)
     hosts = np.flatnonzero(draft.open & (fixed == 0) & ~draft.needed)
-    return hosts[np.lexsort((-hosts, effort[hosts]))].tolist()  # type: ignore[no-any-return]
+    return hosts[np.lexsort((-hosts, effort[hosts]))].tolist()
 
 
 def _unneeded(draft: Draft, candidates: list[int], demand: float, aim: float) -> list[int]:

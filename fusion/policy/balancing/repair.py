@@ -163,8 +163,8 @@ def _with_room(draft: Draft, choice: Choice, rule: int, unit: Unit, wanted: Bool
     if len(set(draft.host[rows].tolist())) == 1:
         possible[draft.host[unit[0]]] = False
     free = np.where(possible, draft.most[MEMORY] - draft.held[MEMORY], -np.inf)
-    host: int
-    for host in np.argsort(-free, kind="stable")[:_TRIED].tolist():
+    candidates: list[int] = np.argsort(-free, kind="stable")[:_TRIED].tolist()
+    for host in candidates:
         if not possible[host]:
             break
         arriving = [vm for vm in unit if draft.host[vm] != host]

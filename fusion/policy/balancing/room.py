@@ -83,8 +83,8 @@ def _emptied(draft: Draft, choice: Choice, size: int, staying: Unit, possible: B
     need = _need(size)
     usable = draft.open & possible
     missing = np.where(usable, draft.held[MEMORY] - draft.most[MEMORY], np.inf)
-    host: int
-    for host in np.argsort(missing, kind="stable")[:_TRIED].tolist():
+    candidates: list[int] = np.argsort(missing, kind="stable")[:_TRIED].tolist()
+    for host in candidates:
         if usable[host] and make_room(
             draft, choice, host, need, reason=Reason.ROOM, staying=staying
         ):

@@ -32,7 +32,7 @@ def snapshot_tree(
 
     ``texts`` has what clients wrote about them, by number.
     """
-    views = {
+    views: dict[int, dict[str, Any]] = {
         each.number: _brief(urns, vm, each, date) | texts.get(str(each.number), {})
         for each in snapshots
     }
@@ -41,7 +41,7 @@ def snapshot_tree(
         view, parent = views[each.number], views.get(each.parent)
         (roots if parent is None else parent["childSnapshots"]).append(view)
     current = next((each for each in snapshots if each.current), None)
-    shown = None
+    shown: dict[str, Any] | None = None
     if current is not None:
         shown = views[current.number] | {"childSnapshots": []}
     return {"currentSnapshot": shown, "rootSnapshots": roots}

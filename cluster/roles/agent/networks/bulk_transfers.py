@@ -246,8 +246,13 @@ class BulkTransfers:
         self._left_bits.pop(transfer, None)
         offer = self._offer(transfer, way)
         if offer is not None:
-            values = (transfer, offer.most_bps, offer.priority, offer.weight)
-            self._traffic.set_offers(Offers(*(np.array([each]) for each in values)))
+            offers = Offers(
+                number=np.array([transfer]),
+                most_bps=np.array([offer.most_bps]),
+                priority=np.array([offer.priority]),
+                weight=np.array([offer.weight]),
+            )
+            self._traffic.set_offers(offers)
 
     def _stop(self, transfer: int) -> None:
         way = self._running.pop(transfer)

@@ -81,7 +81,7 @@ class PortCounters(NetworkPart):
         received_bytes: Floats | Ints,
         sent_packets: Floats | Ints,
         received_packets: Floats | Ints,
-        dropped: Floats | Ints,
+        dropped: Floats | Ints | Bools,
         *,
         local: Bools | None = None,
     ) -> None:

@@ -103,7 +103,8 @@ class Capacity(Invariant):
         cores = capacity_mhz / core_mhz / BOTH_THREADS
         shared = np.clip(frames.vcpus - cores, 0.0, cores)
         done = np.minimum(frames.vcpus, cores) + shared * (BOTH_THREADS - 1.0)
-        return np.where(threaded, done * core_mhz, np.inf)
+        done_mhz: Floats = np.where(threaded, done * core_mhz, np.inf)
+        return done_mhz
 
     def _check_memory(self, frames: Frames, report: Report) -> None:
         built_bytes, most_bytes = self._memory_bytes[frames.row], self._most_bytes[frames.row]

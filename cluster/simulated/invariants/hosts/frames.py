@@ -74,8 +74,8 @@ class FramesAddUp(Invariant):
         vms, guests, there = view.vms, use.guests, use.places
         held = HELD[vms.state] & np.isin(vms.host_row, use.host_row)
         counted = np.sort(use.vm_number)
-        for vm in np.setxor1d(np.sort(vms.number[held]), counted).tolist():
-            report(vm_id(vm), text=f"the frames of VM {vm_id(vm)} are not counted on its host")
+        for vm in map(vm_id, np.setxor1d(np.sort(vms.number[held]), counted).tolist()):
+            report(vm, text=f"the frames of VM {vm} are not counted on its host")
         reserved = guests.size - there.ballooned - there.swapped < guests.reserved
         reserved &= guests.works | (there.swapped > 0)
         negative = np.min([there.frames(guests.size), *there], axis=0, initial=0) < 0

@@ -55,8 +55,8 @@ class NodesAddUp(Invariant):
     def _check_vms(self, view: FleetView, use: NumaUse, report: Report) -> None:
         vms = view.vms
         held = HELD[vms.state] & np.isin(vms.host_row, use.host_row)
-        for vm in np.setxor1d(vms.number[held], use.vm_number).tolist():
-            report(vm_id(vm), text=f"VM {vm_id(vm)} is on no node of its host")
+        for vm in map(vm_id, np.setxor1d(vms.number[held], use.vm_number).tolist()):
+            report(vm, text=f"VM {vm} is on no node of its host")
         for shares, what in ((use.spread.vcpus, "vCPUs"), (use.spread.memory, "memory")):
             wrong = np.abs(shares.sum(axis=1) - 1.0) > _ROUNDING
             wrong |= shares.min(axis=1, initial=0.0) < 0

@@ -325,4 +325,4 @@ def _planes(written: object) -> tuple[str, ...]:
         if plane not in PLANES:
             hint = did_you_mean(str(plane), PLANES)
             raise InvalidInput(f"{shown(plane)} is not a network plane; {hint}")
-    return tuple(planes)
+    return tuple(map(str, planes))

@@ -124,7 +124,8 @@ def _skipped_before_s(instants_s: Floats, skips: Sequence[_Skip]) -> Floats:
     """Return the skipped time before each instant. An answer may end just after a skip began."""
     middles_s = [skip.at_s + skip.lasting_s / 2 for skip in skips]
     totals_s = np.cumsum([0.0, *(skip.lasting_s for skip in skips)])
-    return totals_s[np.searchsorted(middles_s, instants_s)]
+    skipped_s: Floats = totals_s[np.searchsorted(middles_s, instants_s)]
+    return skipped_s
 
 
 def _kept_sending(
