@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from hypothesis import settings
+from hypothesis import HealthCheck, settings
 
 pytest_plugins = [
     "tests.support.plugins.collector_failures",
@@ -32,9 +32,13 @@ os.environ.pop("COLUMNS", None)
 os.unsetenv("COLUMNS")
 
 # Few examples every time, many with --hypothesis-profile=thorough. Whatever is slow is so because
-# the machine is busy: no deadlines.
-settings.register_profile("fast", max_examples=20, deadline=None)
-settings.register_profile("thorough", max_examples=1000, deadline=None)
+# the machine is busy: no deadlines. The parent is named because Hypothesis has another one where
+# the variable CI is set, and that one ignores --hypothesis-seed.
+_PATIENT = settings(
+    settings.get_profile("default"), deadline=None, suppress_health_check=[HealthCheck.too_slow]
+)
+settings.register_profile("fast", _PATIENT, max_examples=20)
+settings.register_profile("thorough", _PATIENT, max_examples=1000)
 settings.load_profile("fast")
 
 

@@ -191,7 +191,7 @@ CHANGES = st.lists(
 )
 
 
-@settings(max_examples=40, deadline=None, derandomize=True)
+@settings(max_examples=40)
 @given(CHANGES)
 def test_time_never_decreases_or_jumps_and_grants_stay_true(tmp_path_factory, changes):
     machine = Machine(tmp_path_factory.mktemp("run"))
