@@ -35,21 +35,23 @@ async def _exchange(opened, text, within_s):
     return False
 
 
-async def reaches(vm, protocol, port, expected, hold=False):
+async def reaches(target, expected, hold, source_port):
     """Try a new exchange, or go on with one that is held. An ``expected`` one gets more time."""
-    within_s, key = _PATIENT_S if expected else _SHORT_S, (vm, protocol, port)
+    vm, protocol, port = key = tuple(target)
+    within_s = _PATIENT_S if expected else _SHORT_S
     opened = _held.get(key) if hold else None
     if opened is None:
         kind = socket.SOCK_STREAM if protocol == "tcp" else socket.SOCK_DGRAM
         opened = socket.socket(type=kind, proto=socket.IPPROTO_ICMP if protocol == "icmp" else 0)
         opened.setblocking(False)
         try:
-            target = socket.gethostbyname(vm), port
+            address = socket.gethostbyname(vm), port
             if protocol == "tcp":
-                connecting = asyncio.get_running_loop().sock_connect(opened, target)
+                connecting = asyncio.get_running_loop().sock_connect(opened, address)
                 await asyncio.wait_for(connecting, within_s)
             else:
-                opened.connect(target)
+                opened.bind(("", source_port))
+                opened.connect(address)
         except OSError:
             opened.close()
             return False

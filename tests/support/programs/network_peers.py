@@ -9,6 +9,7 @@ import sys
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from itertools import cycle
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -31,11 +32,16 @@ PROGRAM = {
 #: Sender, receiver, protocol and port.
 Attempt = tuple[str, str, str, int]
 
+#: Each attempt with datagrams sends from the next of these. From a port that the kernel has chosen
+#: before, it would go on with that earlier exchange, which outlasts new rules.
+_SOURCE_PORTS = range(10_000, 32_000)
+
 
 class Peers:
     def __init__(self, dc: Datacenter, supervisor: SupervisorClient) -> None:
         self.dc = dc
         self.supervisor = supervisor
+        self._source_ports = cycle(_SOURCE_PORTS)
 
     def ask(self, vm: str, *request: object) -> Any:
         """Return the result of a function of ``network_peer`` in a VM, or among the clients."""
@@ -58,10 +64,12 @@ class Peers:
 
     def tried(self, expected: Mapping[Attempt, bool], *, hold: bool = False) -> dict[Attempt, bool]:
         """Return the outcomes of real attempts."""
+        source_ports = {attempt: next(self._source_ports) for attempt in expected}
 
         def of(sender: str) -> dict[Attempt, bool]:
             own = [each for each in expected if each[0] == sender]
-            found = self.ask(sender, "reach_all", [(*it[1:], expected[it], hold) for it in own])
+            arguments = [(it[1:], expected[it], hold, source_ports[it]) for it in own]
+            found = self.ask(sender, "reach_all", arguments)
             return dict(zip(own, found, strict=True))
 
         with ThreadPoolExecutor() as threads:
