@@ -24,7 +24,7 @@ from cluster.runtime.embedding import is_embedded
 from cluster.runtime.policies import POLICY_MODULE
 from cluster.runtime.policies.files import exists, expanded, located, models_of, text_of
 from cluster.runtime.policies.time_limit import Patience
-from cluster.system.file_names import backslash_hint
+from cluster.system.file_names import backslash_hint, check_accessible
 from fusion.agents.policies import ConsolidationAgent, PlacementAgent, PowerManagementAgent
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.agents import Planner, PlanningAgent
@@ -175,6 +175,8 @@ def resolve(written: str, places: Sequence[Path]) -> str:
     path, name = _parts(written)
     found = next((place / path for place in places if exists(place / path)), None)
     if found is None:
+        for place in places:
+            check_accessible(place / path)
         where = " or ".join(str(place) for place in dict.fromkeys(places))
         hint = backslash_hint(str(path)) or "; check the path"
         raise InvalidInput(f"no file {path} in {where}{hint}")

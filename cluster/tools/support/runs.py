@@ -12,6 +12,7 @@ from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import LAST_STATE, RunState, home, read
 from cluster.live.run.site_record import first_site
 from cluster.live.run.spare_machine import attach
+from cluster.system.file_names import check_accessible
 from fusion.base.names import format_names, suggestion
 from fusion.errors import FusionError, InvalidInput, NotFound, NothingRuns
 
@@ -106,6 +107,7 @@ def find_run(datacenter: str | None, wanted: str | None) -> Run:
 
 def _run_at(folder: Path, datacenter: str | None) -> Run:
     if not ((folder / "logs").is_dir() or any(folder.glob("*.sqlite"))):
+        check_accessible(folder / "logs")
         raise InvalidInput(f"--run: {folder} is not a live run's folder; see {home()}")
     run = run_in(folder)
     if datacenter not in (None, run.datacenter):

@@ -32,6 +32,8 @@ def _locked_folder(tmp_path, monkeypatch):
         "validate traces.yaml",
         "console {}/run",
         "observe {}/run",
+        "collect --run {}/run",
+        "sim demo --for 1s --policy {}/mine.py:Mine",
     ],
 )
 def test_the_error_names_the_permission(line, folder, is_denied, tmp_path, capsys):
