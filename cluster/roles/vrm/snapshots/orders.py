@@ -17,6 +17,9 @@ from cluster.roles.vrm.tasks.tasks import Task
 from fusion.errors import FusionError, Refused
 from fusion.programs.data import DataStep
 
+#: Kinds of tasks.
+CREATE, RESTORE, DELETE = "vm.snapshot-create", "vm.snapshot-restore", "vm.snapshot-delete"
+
 
 @dataclass(eq=False)
 class SnapshotOrders:

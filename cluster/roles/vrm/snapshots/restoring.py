@@ -15,7 +15,7 @@ from cluster.roles.vrm.hibernation.orders import Hibernation
 from cluster.roles.vrm.inventory.holds import Hold
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.snapshots.clients import SnapshotArrays
-from cluster.roles.vrm.snapshots.orders import SnapshotOrders
+from cluster.roles.vrm.snapshots.orders import RESTORE, SnapshotOrders
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, SnapshotState, VmSnapshot
 from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
 from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
@@ -28,7 +28,7 @@ from fusion.programs.data import DataStep
 from fusion.vms.states import VmState
 
 #: Second word of the mode of a task whose VM has its memory back and only has to wake.
-WAKES = "wakes"
+_WAKES = "wakes"
 
 #: States of a VM that can be returned to a snapshot with its memory.
 _RESTORABLE = (VmState.RUNNING, VmState.PAUSED, VmState.STOPPED, VmState.HIBERNATED)
@@ -172,7 +172,7 @@ class SnapshotRestores:
         with self.core.store.transaction():
             self.log.set_state(snapshot, SnapshotState.READY)
             self.core.inventory.vm_states.hibernate(vm, image_epoch, snapshot.cpu_generation)
-            self.core.tasks.set_mode(task, f"{snapshot.number} {WAKES}")
+            self.core.tasks.set_mode(task, f"{snapshot.number} {_WAKES}")
         vm.holds.drop(task)
         await self.wake(snapshot, task)
 
@@ -202,6 +202,11 @@ class SnapshotRestores:
                 f"VM {vm.title} is at epoch {reply.epoch} on its array, and has no memory image "
                 "there"
             )
+
+
+def has_memory_back(kind: str, mode: str) -> bool:
+    """Return whether a task is a restore that has given its VM the memory of the snapshot."""
+    return kind == RESTORE and mode.endswith(_WAKES)
 
 
 def check_at_rest(vm: Vm, hint: str) -> None:

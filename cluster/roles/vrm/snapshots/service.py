@@ -9,8 +9,9 @@ from functools import partial
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.snapshots.orders import CREATE, DELETE, RESTORE
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
-from cluster.roles.vrm.snapshots.snapshots import CREATE, DELETE, RESTORE, VmSnapshots
+from cluster.roles.vrm.snapshots.snapshots import VmSnapshots
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import snapshots_pb2 as pb

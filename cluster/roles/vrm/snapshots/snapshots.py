@@ -12,9 +12,9 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.holds import Hold
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.snapshots.clients import SnapshotArrays
-from cluster.roles.vrm.snapshots.orders import SnapshotOrders
+from cluster.roles.vrm.snapshots.orders import CREATE, DELETE, RESTORE, SnapshotOrders
 from cluster.roles.vrm.snapshots.references import ImageUser
-from cluster.roles.vrm.snapshots.restoring import WAKES, SnapshotRestores, check_at_rest
+from cluster.roles.vrm.snapshots.restoring import SnapshotRestores, check_at_rest, has_memory_back
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, SnapshotState, VmSnapshot
 from cluster.roles.vrm.snapshots.taking import SnapshotTaking
 from cluster.roles.vrm.tasks.events import Severity
@@ -27,9 +27,6 @@ from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.memory_snapshots import check_size, should_be_idle
 from fusion.vms.rules import check_snapshot_name
 from fusion.vms.states import VmState
-
-#: Kinds of tasks.
-CREATE, RESTORE, DELETE = "vm.snapshot-create", "vm.snapshot-restore", "vm.snapshot-delete"
 
 #: Kind of events with advice for the time in which memory is stored.
 ADVICE = "vm.snapshot-advice"
@@ -248,7 +245,7 @@ class VmSnapshots:
         self.orders.resume(vm, task)
         if task.kind == DELETE:
             pass  # ``finish_deletions`` drops it
-        elif task.mode.endswith(WAKES):
+        elif has_memory_back(task.kind, task.mode):
             self.core.spawn(self.restores.wake(snapshot, task))
         elif snapshot.state is SnapshotState.RESTORING:
             vm.holds.take(task, Hold.PLACE)

@@ -11,7 +11,8 @@ from cluster.roles.agent.hibernation.memory_image import MemoryImageReader
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.inventory.image_orders import HIBERNATE, WAKE
-from cluster.roles.vrm.snapshots.restoring import WAKES
+from cluster.roles.vrm.snapshots.orders import RESTORE
+from cluster.roles.vrm.snapshots.restoring import has_memory_back
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import images_pb2
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
@@ -24,10 +25,8 @@ from fusion.vms.guest.client_log import RequestOutcome
 from fusion.vms.guest.ledger import EntrySet, Ledger, unpack
 from fusion.vms.states import VmState, vm_id
 
-_RESTORE = "vm.snapshot-restore"
-
 #: Kinds of tasks that take a VM from its image.
-_LEAVING = (WAKE, _RESTORE)
+_LEAVING = (WAKE, RESTORE)
 
 _HIBERNATED = VM_STATES[VmState.HIBERNATED]
 
@@ -143,9 +142,9 @@ def _ordered_s(facts: VrmInspection, number: int) -> float:
 
 def _restored_s(facts: VrmInspection, number: int) -> float:
     """Return the instant at which the VM last got a snapshot's memory back; 0 if it never has."""
-    entity = vm_id(number)
-    restores = (task for task in facts.tasks() if task.kind == _RESTORE and task.entity == entity)
-    return max((task.ended_s for task in restores if task.mode.endswith(WAKES)), default=0.0)
+    own = (task for task in facts.tasks() if task.entity == vm_id(number))
+    restores = (task for task in own if has_memory_back(task.kind, task.mode))
+    return max((task.ended_s for task in restores), default=0.0)
 
 
 def last_entries(

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.site_replication.copies import GroupCopies
 from cluster.roles.vrm.sites.group_log import GroupLog
-from cluster.roles.vrm.snapshots import snapshots
+from cluster.roles.vrm.snapshots import orders as vm_snapshots
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.roles.vrm.volumes import procedure
 from cluster.roles.vrm.volumes import snapshots as volume_snapshots
@@ -155,7 +155,7 @@ def _owned(facts: VrmInspection) -> Iterator[tuple[object, _Owned]]:
     there = SnapshotState.READY, SnapshotState.RESTORING
     for snapshot in facts.snapshots.all():
         if not snapshot.hidden and snapshot.state in there:
-            kinds = (snapshots.DELETE, snapshot.vm.id), (_VM_DELETE, snapshot.vm.id)
+            kinds = (vm_snapshots.DELETE, snapshot.vm.id), (_VM_DELETE, snapshot.vm.id)
             yield snapshot.number, _Owned(snapshot.title, kinds, snapshot.vm.name)
     copies = facts.part(GroupCopies).log
     incomplete = {identity for name in copies for identity in copies.group(name).added_volumes}
