@@ -54,6 +54,7 @@ class SimulatedStore(sqlite3.Connection):
     """
 
     def __init__(self, place: str, name: str, disk: MemoryDisk) -> None:
+        self.is_open = False  # for ``__del__``, if opening fails
         super().__init__(place, check_same_thread=False)
         self._disk = disk
         self.name = name
@@ -76,8 +77,9 @@ class SimulatedStore(sqlite3.Connection):
 
     def __del__(self) -> None:
         """Discard the store. The role of an abandoned world may still call ``close`` later."""
-        self.is_open = False
-        super().close()
+        if self.is_open:
+            self.is_open = False
+            super().close()
 
 
 class SimulatedStores:

@@ -15,7 +15,7 @@ from cluster.runtime.role import Role
 from cluster.simulated.network.wires import Quality
 from cluster.simulated.time.loop import RunFailed
 from cluster.simulated.world.process import SimulatedProcess
-from cluster.simulated.world.stores import MemoryDisk
+from cluster.simulated.world.stores import MemoryDisk, SimulatedStore
 from fusion.errors import FusionError
 from tests.support.rpc.nodes import METHOD, Nodes
 
@@ -307,5 +307,14 @@ def test_a_role_can_close_its_store_after_the_garbage_collector(monkeypatch):
     cycle.append(role(MemoryDisk().open("array"), cycle))
     next(cycle[0])
     del cycle
+    gc.collect()
+    assert [it.exc_value for it in errors] == []
+
+
+def test_a_store_that_failed_to_open_is_collected_quietly(monkeypatch, tmp_path):
+    errors = []
+    monkeypatch.setattr("sys.unraisablehook", errors.append)
+    with pytest.raises(sqlite3.OperationalError):
+        SimulatedStore(str(tmp_path / "absent" / "array"), "array", MemoryDisk())
     gc.collect()
     assert [it.exc_value for it in errors] == []
