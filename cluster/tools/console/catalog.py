@@ -62,6 +62,7 @@ def _as_recorded(folder: Path) -> Recording:
             f"{folder}: this run is still in progress, or was interrupted; you can open it once "
             "it has finished"
         )
+    check_accessible(folder / TABLES)
     raise InvalidInput(f"{folder}: not a recorded run; {_ADVICE}")
 
 
