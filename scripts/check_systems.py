@@ -26,6 +26,14 @@ _ASKS_FOR_SYSTEM = re.compile(
     r"|\b(has|get)attr\((os|signal|socket|select|time)\b|Path\(f?\"/proc"
 )
 
+#: Added to mypy's settings, to skip the functions of the model. They take most of mypy's time, and
+#: can't import the modules that differ between systems.
+_WITHOUT_MODEL = """
+[[tool.mypy.overrides]]
+module = ["fusion.*"]
+ignore_errors = true
+"""
+
 
 def linux_only() -> list[str]:
     """Return the packages and modules that only Linux runs."""
@@ -58,7 +66,12 @@ def portable_errors(report: str) -> list[str]:
 
 
 def _start_mypy(platform: str) -> subprocess.Popen[str]:
-    options = ("--platform", platform, "--cache-dir", f".mypy_cache/{platform}")
+    cache = ROOT / ".mypy_cache" / platform
+    cache.mkdir(parents=True, exist_ok=True)
+    settings = cache / "settings.toml"
+    project = (ROOT / "pyproject.toml").read_text(encoding="utf-8")
+    settings.write_text(project + _WITHOUT_MODEL, encoding="utf-8")
+    options = (f"--platform={platform}", f"--cache-dir={cache}", f"--config-file={settings}")
     command = [sys.executable, "-m", "mypy", *options, *SHIPPED]
     return subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True)
 
