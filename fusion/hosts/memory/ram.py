@@ -45,7 +45,9 @@ class PageBatch:
             first = int(np.searchsorted(end, low, side="right"))
             last = int(np.searchsorted(start, high, side="left"))
             piece = slice(first, last)
-            pages = np.minimum(end[piece], high) - np.maximum(start[piece], low)
+            piece_start = np.maximum(start[piece], low)
+            piece_end = np.minimum(end[piece], high)
+            pages = piece_end - piece_start
             yield PageBatch(self.group[piece], self.version[piece], pages, self.content[piece])
 
     def after(self, pages: int) -> PageBatch:
