@@ -8,10 +8,10 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
+from fusion.arrays import Floats
 from fusion.availability.alarms import Level
 from fusion.errors import InvalidInput
 
-Floats = NDArray[np.float64]
 Levels = NDArray[np.int8]
 
 #: Stands for the level of an object without an alarm.

@@ -6,17 +6,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from itertools import count
 
 import numpy as np
-from numpy.typing import NDArray
 
 from cluster.tools.survey.analysis.restarts import Restarts
 from cluster.tools.survey.analysis.side_effects import stranded
+from fusion.arrays import Ints
 from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.policy.balancing.balance import TOLERANCES
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.placement import possible
 from fusion.spec import Datacenter, Placement
-
-Ints = NDArray[np.int64]
 
 
 class Hosts:

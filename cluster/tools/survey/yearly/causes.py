@@ -14,7 +14,6 @@ from functools import cached_property
 from itertools import product
 
 import numpy as np
-from numpy.typing import NDArray
 
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import FIRST_S, OPERATOR_S, Harm
@@ -24,11 +23,10 @@ from cluster.tools.survey.costs.pair_costs import pair_terms
 from cluster.tools.survey.costs.rates import REPAIRS, Rate, rates_of, repairs_s
 from cluster.tools.survey.survey import MeasuredCost
 from cluster.tools.survey.yearly.moves import NO_SHIFT, NO_SHIFTS, Shift, Shifts
+from fusion.arrays import Floats
 from fusion.chaos.faults.kinds import FailureMode, PartyRole, spec_of
 from fusion.policy.availability.failover_times import isolation_delay_s, storage_delay_s
 from fusion.spec import ClusterSpec, Datacenter
-
-Floats = NDArray[np.float64]
 
 #: Longest time that an operator who has come needs to reboot a guest, beside its boot.
 _REBOOT_S = 60.0

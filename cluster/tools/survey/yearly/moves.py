@@ -12,7 +12,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 import numpy as np
-from numpy.typing import NDArray
 
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, TrialResult, ended_s
@@ -20,11 +19,10 @@ from cluster.tools.survey.analysis.hosts import Hosts
 from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.costs.rates import YEAR_S, rates_of
 from cluster.tools.survey.survey import Survey
+from fusion.arrays import Floats
 from fusion.availability.services.outages import outages
 from fusion.base.seeds import generator
 from fusion.spec import Datacenter
-
-Floats = NDArray[np.float64]
 
 #: Calculated outages and restarts of VMs in all, and placements for each failure.
 _OUTAGES, _RESTARTS, _PLACEMENTS = 2_000, 8_000, 100

@@ -17,9 +17,8 @@ from numpy.typing import NDArray
 from cluster.tools.survey.costs.pair_costs import ByRates
 from cluster.tools.survey.costs.rates import DRAWS, YEAR_S, Rate
 from cluster.tools.survey.yearly.causes import DowntimeCause
+from fusion.arrays import Floats
 from fusion.base.seeds import generator
-
-Floats = NDArray[np.float64]
 
 #: Standard deviations of a normal distribution with 90 % in between.
 _NINETY = 1.645
