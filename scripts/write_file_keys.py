@@ -7,7 +7,6 @@ import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
-from types import UnionType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 from cluster.cli.manual.markup import anchor_of
@@ -117,7 +116,7 @@ def _values(kind: Any, headings: Headings) -> Iterator[str]:
     elif origin in (list, dict):
         inner = _either(map(_plural, _values(parts[-1], headings)))
         yield f"list of {inner}" if origin is list else f"{inner} by name"
-    elif origin in (Union, UnionType):
+    elif origin is Union:
         for part in parts:
             yield from _values(part, headings)
     elif kind in headings:

@@ -364,7 +364,7 @@ _SIMPLE: dict[Any, Any] = {
 
 def _kinds(hint: Any) -> tuple[Any, ...]:
     """Return the types that are possible at a place: members of a union, or the one type."""
-    return get_args(hint) if get_origin(hint) in (Union, types.UnionType) else (hint,)
+    return get_args(hint) if get_origin(hint) is Union else (hint,)
 
 
 #: Types that specifications import for type checkers only.

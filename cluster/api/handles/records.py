@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import types
 from collections.abc import Iterable, Mapping
 from enum import StrEnum
 from typing import (
@@ -97,7 +96,7 @@ def _converted(value: Any, hint: Any) -> object:
     origin, inner = get_origin(hint), get_args(hint)
     if value is None:
         return None
-    if origin in (Union, types.UnionType):
+    if origin is Union:
         return _converted(value, inner[0])
     if origin in (list, Records):
         return origin(_converted(each, inner[0]) for each in value)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from enum import StrEnum
 from importlib import import_module
-from types import UnionType
 from typing import Any, Union, get_args, get_origin
 
 import pytest
@@ -121,7 +120,7 @@ class RowAudit:
 
     def _fits(self, value: Any, hint: Any) -> bool:
         origin, inner = get_origin(hint), get_args(hint)
-        if origin in (Union, UnionType):
+        if origin is Union:
             return any(self._fits(value, each) for each in inner)
         if origin is dict:
             return isinstance(value, dict) and self._fits([*value.values()], list[inner[1]])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 from cluster.files.datacenter.editors.keys import REQUIRED, Key, keys_of
@@ -70,7 +70,7 @@ class Builder:
             return {"type": ["array"], "items": self.of(parts[0])}
         if origin is dict:
             return {"type": ["object"], "additionalProperties": self.of(parts[1])}
-        if origin in (Union, UnionType):
+        if origin is Union:
             return either(*map(self.of, parts))
         if isinstance(kind, type) and issubclass(kind, Entry):
             name = f"{kind.__module__.rpartition('.')[2]}.{kind.__name__}".removeprefix("entry.")

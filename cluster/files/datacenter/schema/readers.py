@@ -13,7 +13,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 from fusion.errors import InvalidInput
@@ -110,7 +110,7 @@ def reader_of(kind: Any) -> Reader:
         return _list_of(reader_of(parts[0]))
     if origin is dict:
         return _mapping_of(reader_of(parts[0]), reader_of(parts[1]))
-    if origin in (Union, UnionType):
+    if origin is Union:
         return _union(parts)
     read: Reader = kind.read  # an entry
     return read

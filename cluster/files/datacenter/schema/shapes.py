@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from types import NoneType, UnionType
+from types import NoneType
 from typing import Annotated, Any, Union, get_args, get_origin
 
 from cluster.files.datacenter.schema.entry import Entry
@@ -58,6 +58,6 @@ def _unwrapped(kind: Any) -> tuple[Any, tuple[object, ...]]:
         plain, marks = _unwrapped(parts[0])
         return plain, (*marks, *parts[1:])
     choices = [part for part in parts if part is not NoneType]
-    if origin in (Union, UnionType) and len(choices) == 1:
+    if origin is Union and len(choices) == 1:
         return _unwrapped(choices[0])
     return kind, ()
