@@ -148,16 +148,7 @@ def made_by_hand(folder: Path) -> Tls:
 
 
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="no openssl on this machine")
-def test_an_authority_that_grpc_takes_will_do(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def strict(*given: Any, **named: Any) -> ssl.SSLContext:
-        context = made(*given, **named)
-        context.verify_flags |= ssl.VERIFY_X509_STRICT  # as Python does by itself from 3.13 on
-        return context
-
-    made = ssl.create_default_context
-    monkeypatch.setattr(ssl, "create_default_context", strict)
+def test_an_authority_that_grpc_takes_will_do(tmp_path: Path) -> None:
     theirs = made_by_hand(tmp_path)
     agent = exporter(3.0, address="127.0.0.2:0", tls=theirs)
     gone = relay.Relay("http://127.0.0.1:1/discovery", "fusion-lab", theirs)

@@ -45,7 +45,7 @@ def test_certificate_is_one_that_every_client_accepts_once_it_is_trusted(tmp_pat
 
 
 def handshake(files: CertificateFiles) -> None:
-    """Connect a client that trusts this certificate, with the strict checks of Python 3.13."""
+    """Connect a client that trusts this certificate, with Python's strict checks."""
     serving = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     serving.load_cert_chain(files.certificate, files.key)
     trusting = ssl.create_default_context(cafile=str(files.certificate))
