@@ -68,4 +68,4 @@ if [ -n "$unsuitable" ]; then
     echo "Not usable (a pre-release, free-threaded, or without venv, ensurepip, ssl, sqlite3 or" \
         "ctypes):$unsuitable" >&2
 fi
-fail "$needed, with venv (Debian: apt-get install python3-venv); install it, or name it: make PYTHON=/path/to/python"
+fail "$needed, with venv (Debian: apt-get install python$wanted-venv); install it, or name it: make PYTHON=/path/to/python"
