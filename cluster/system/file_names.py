@@ -46,7 +46,7 @@ def backslash_hint(written: str) -> str:
 def check_accessible(path: Path) -> None:
     """Raise ``InvalidInput`` if the system refuses to say whether ``path`` exists.
 
-    Call it before you report a path as missing, since ``Path.exists`` is false for these too.
+    Call it before you report a path as missing: ``Path.exists`` is also false if access is denied.
     """
     try:
         path.stat()

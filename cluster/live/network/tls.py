@@ -61,7 +61,7 @@ class Tls:
         context = ssl.create_default_context(purpose, cafile=self.ca)
         context.load_cert_chain(self.certificate, self.key)
         context.verify_mode = ssl.CERT_REQUIRED
-        # This default of Python refuses certificate authorities that gRPC accepts.
+        # Python's default strict mode rejects certificate authorities that gRPC accepts.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         return context
 

@@ -32,8 +32,8 @@ PROGRAM = {
 #: Sender, receiver, protocol and port.
 Attempt = tuple[str, str, str, int]
 
-#: Each attempt with datagrams sends from the next of these. From a port that the kernel has chosen
-#: before, it would go on with that earlier exchange, which outlasts new rules.
+#: Each attempt with datagrams sends from the next of these. A reused port would continue an
+#: earlier exchange, which new rules don't affect.
 _SOURCE_PORTS = range(10_000, 32_000)
 
 
