@@ -11,6 +11,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+import psutil
+
 from cluster.system.processes import listed
 from tests.helm.chart import Manifest, container, named, pod_templates
 from tests.support.launches.live_launch import eventually, free_address
@@ -108,13 +110,11 @@ class LocalPods:
 
     def kill(self, process: subprocess.Popen[bytes]) -> None:
         """End a container as its runtime does: all its processes at once."""
-        inside = {process.pid}
-        for one in listed():  # parents have smaller numbers, but for an overflow
-            if one.parent in inside:
-                inside.add(one.pid)
-        for pid in inside:
-            with suppress(ProcessLookupError):  # it has ended since the listing
-                os.kill(pid, signal.SIGKILL)
+        with suppress(psutil.NoSuchProcess):
+            first = psutil.Process(process.pid)
+            for one in (first, *first.children(recursive=True)):
+                with suppress(psutil.NoSuchProcess):  # it has ended since the listing
+                    one.kill()
         process.wait()
 
     def close(self) -> None:
