@@ -1,6 +1,6 @@
 """Try the oldest and the newest versions of all dependencies that pyproject.toml allows.
 
-    python scripts/check_versions.py [oldest] [newest]
+    python -m scripts.check_versions [oldest] [newest]
 
 Each set is installed into a virtual environment of its own, where the product runs once in virtual
 time and once for real, and some of its tests pass. The interpreter of this script is used for both.
@@ -12,12 +12,14 @@ import os
 import subprocess
 import sys
 import tomllib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from packaging.requirements import Requirement
 from packaging.version import Version
+
+from tests.support.ray_heads import head_home
 
 ROOT = Path(__file__).parents[1]
 
@@ -85,24 +87,26 @@ def install(folder: Path, version_of: Callable[[Requirement], str]) -> Path:
 
 def try_out(folder: Path, python: Path) -> None:
     """Run the commands that a user begins with, then the tests."""
-    os.environ["FUSION_HOME"] = str(folder / "home")
+    home = head_home(folder / "home")
+    variables = os.environ | {"HOME": str(home), "FUSION_HOME": str(home / "fusion")}
     fusion = python.with_name("fusion")
-    run([fusion, "sim", "demo", "--for", "2m"])
-    run([fusion, "study", "consolidation"])
+    run([fusion, "sim", "demo", "--for", "2m"], variables)
+    run([fusion, "study", "consolidation"], variables)
     try:
-        run([fusion, "up", "demo", "--detach", "--api"])
-        run([fusion, "status"])
+        run([fusion, "up", "demo", "--detach", "--api"], variables)
+        run([fusion, "status"], variables)
     finally:
-        run([fusion, "down"])
+        run([fusion, "down"], variables)
     tests = [ROOT / "tests" / "cluster" / each for each in TESTS]
-    run([python, "-m", "pytest", "-q", "-m", "not nightly and not live", "-n", "auto", *tests])
-    run([python, "-m", "pytest", "-q", OF_RAY])
+    pytest: list[str | Path] = [python, "-m", "pytest", "-q"]
+    run([*pytest, "-m", "not nightly and not live", "-n", "auto", *tests], variables)
+    run([*pytest, OF_RAY], variables)
 
 
-def run(command: Sequence[str | Path]) -> None:
+def run(command: Sequence[str | Path], variables: Mapping[str, str] | None = None) -> None:
     """Run a command of one set. Ends this script where it fails."""
     print("$", *command, flush=True)
-    code = subprocess.run(command, cwd=ROOT, check=False).returncode
+    code = subprocess.run(command, cwd=ROOT, env=variables, check=False).returncode
     if code:
         sys.exit(f"failed with exit code {code}")
 
