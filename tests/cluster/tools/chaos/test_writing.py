@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from hypothesis import HealthCheck, given, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from cluster.files import datacenter as datacenter_file
@@ -98,7 +98,7 @@ def read(fault: PlannedFault) -> PlannedFault:
 
 
 @pytest.mark.parametrize("kind", FaultKind)
-@settings(max_examples=15, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=15)
 @given(data=st.data())
 def test_faults_of_every_kind_are_read_as_they_were(kind: FaultKind, data: st.DataObject) -> None:
     fault = data.draw(faults(kind))
