@@ -7,8 +7,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-type Mask = NDArray[np.bool_]
-type Floats = NDArray[np.float64]
+from fusion.arrays import Bools, Floats
 
 #: Column of integers or floats.
 type Numbers = NDArray[Any]
@@ -25,9 +24,9 @@ def has_room(
     vcpus: int,
     memory_bytes: int,
     reservation_mhz: float,
-) -> Mask:
+) -> Bools:
     """Return the hosts that have the cores, the memory and the reservation of a VM."""
-    room: Mask = (
+    room: Bools = (
         (cores >= vcpus)
         & (free_bytes >= memory_bytes)
         & (unreserved_mhz >= reservation_mhz - ROUNDING_MHZ)

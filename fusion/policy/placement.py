@@ -15,13 +15,12 @@ from typing import Protocol
 
 import numpy as np
 
-from fusion.arrays import some
+from fusion.arrays import Floats, some
 from fusion.policy.costs import ROUNDING_MHZ, balance_cost, memory_share, pack_cost
 from fusion.policy.no_host import why_none
 from fusion.policy.snapshot import (
     HOST_STATES,
     NORMAL,
-    Floats,
     HostsSnapshot,
     Integers,
     Mask,

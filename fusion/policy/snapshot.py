@@ -26,7 +26,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from fusion.arrays import some
+from fusion.arrays import Bools, Floats, Ints, some
 from fusion.hosts.gpus.room import gpus_needed
 from fusion.hosts.numa.room import fits_node
 from fusion.hosts.states import HostState
@@ -41,9 +41,8 @@ from fusion.vms.guest.expected import expected_mhz
 HOST_STATES: tuple[HostState, ...] = tuple(HostState)
 NORMAL = HOST_STATES.index(HostState.NORMAL)
 
-Floats = NDArray[np.float64]
-Integers = NDArray[np.int64]
-Mask = NDArray[np.bool_]
+type Integers = Ints
+type Mask = Bools
 
 
 @dataclass(frozen=True, slots=True)
