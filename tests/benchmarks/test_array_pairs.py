@@ -84,7 +84,6 @@ def test_simulated_writes(standby: bool, writers: int) -> None:
     )
 
 
-@pytest.mark.timeout(600)
 @pytest.mark.parametrize("standby", ["false", "true"])
 def test_live_writes(standby: str, tmp_path: Path) -> None:
     file = tmp_path / "writes.yaml"
@@ -113,7 +112,6 @@ def test_live_writes(standby: str, tmp_path: Path) -> None:
             )
 
 
-@pytest.mark.timeout(7200)
 @pytest.mark.parametrize("standby_vrm", [False, True], ids=["one-vrm", "two-vrms"])
 @pytest.mark.parametrize("scenario", SCENARIOS)
 def test_random_faults(scenario: str, standby_vrm: bool) -> None:

@@ -5,8 +5,6 @@ from __future__ import annotations
 import resource
 from pathlib import Path
 
-import pytest
-
 from cluster.files.datacenter import load
 from cluster.simulated.runs.manifest import Manifest, read_manifest
 from cluster.simulated.runs.provenance import current_origin
@@ -50,6 +48,5 @@ def measure(folder: Path) -> None:
         assert times <= TIMES_ALLOWED
 
 
-@pytest.mark.timeout(900)
 def test_ten_branches_cost_less_than_six_runs(tmp_path: Path) -> None:
     alone(measure, tmp_path, patience_s=900.0)

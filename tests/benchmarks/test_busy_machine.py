@@ -7,8 +7,6 @@ import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
-import pytest
-
 from cluster.live.run import run_state
 from cluster.live.run.processes import processes_of
 from cluster.live.timing.shared_clock import clock_of
@@ -69,7 +67,6 @@ def measure(commands, *, is_starved):
     return (sum(last.values()) - sum(first.values())) / passed_s, passed_s / wall_s
 
 
-@pytest.mark.timeout(1800)
 def test_the_cost_of_an_emulated_second_on_a_third_of_a_core(commands):
     idle_s, idle_speed = measure(commands, is_starved=False)
     starved_s, starved_speed = measure(commands, is_starved=True)

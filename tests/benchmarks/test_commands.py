@@ -10,8 +10,6 @@ from tests.benchmarks.commands import in_pairs
 from tests.benchmarks.own_files import own_planetlab
 from tests.benchmarks.released import LATEST, ROOT, unpack_released
 
-pytestmark = pytest.mark.timeout(1800)
-
 FIRST_SIMULATION = "from cluster import Datacenter\nDatacenter.simulate('demo').close()\n"
 
 

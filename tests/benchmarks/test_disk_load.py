@@ -7,8 +7,6 @@ import os
 import time
 from dataclasses import replace
 
-import pytest
-
 from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.spec import Datacenter
@@ -34,7 +32,6 @@ def took_s(datacenter: Datacenter) -> float:
     return ended_s - began_s
 
 
-@pytest.mark.timeout(0)
 def test_renewals_stay_cheap() -> None:
     plain = load("thousand")
     loaded = tuple(replace(vm, spec=replace(vm.spec, disk=LOAD)) for vm in plain.vms)

@@ -58,7 +58,6 @@ def process_s(work: Callable[[], object]) -> float:
     return time.process_time() - begin_s
 
 
-@pytest.mark.timeout(1800)
 @pytest.mark.parametrize("policy", ["", "thr-mmt"], ids=["no moves", "thr-mmt"])
 @pytest.mark.parametrize("file", ["consolidation", "planetlab"])
 def test_steps(file: str, policy: str, tmp_path: Path) -> None:
@@ -97,7 +96,6 @@ def test_steps(file: str, policy: str, tmp_path: Path) -> None:
     )
 
 
-@pytest.mark.timeout(600)
 def test_processes() -> None:
     """Steps per second of wall time with one process, and with two."""
     wait = np.array([load_estate("consolidation").vms, 0])

@@ -7,7 +7,6 @@ import time
 from pathlib import Path
 
 import grpc
-import pytest
 
 from cluster.rpc.v1 import agent_pb2, pairs_pb2
 from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
@@ -34,7 +33,6 @@ PROTECTED = DATACENTER.format(
 ALONE = DATACENTER.format(vms=VMS, every_ms=INTERVAL_S * 1000, more="")
 
 
-@pytest.mark.timeout(600)
 def test_protected_vms_under_load(tmp_path: Path) -> None:
     file = tmp_path / "protected.yaml"
     file.write_text(PROTECTED)

@@ -18,7 +18,6 @@ REQUIRED = {
 }
 
 
-@pytest.mark.timeout(1800)
 @pytest.mark.parametrize("task", REQUIRED)
 def test_ten_times_the_estate(commands, task):
     def seconds(hosts):

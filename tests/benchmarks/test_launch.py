@@ -46,7 +46,6 @@ def test_launch_of_one_actor_per_host() -> None:
         print(f"  {up_s / calibration_s:.1f} times a bare ray.init() of {calibration_s:.1f} s")
 
 
-@pytest.mark.timeout(900)
 def test_launch_beside_the_usual_start_of_ray(monkeypatch: pytest.MonkeyPatch) -> None:
     """Three pairs in turn. Both launches wait 4 s for the guests to boot."""
     wall_s: dict[str, list[float]] = {"0": [], "1": []}

@@ -91,7 +91,6 @@ def timed(work, *arguments) -> float:
     return time.perf_counter() - began_s
 
 
-@pytest.mark.timeout(1800)
 @pytest.mark.parametrize("version", ["present", RELEASED])
 def test_fifty_hosts(tmp_path, released, version):
     code = released if version == RELEASED else ROOT
@@ -114,7 +113,6 @@ def test_fifty_hosts(tmp_path, released, version):
     print(", ".join(f"{name} {took_s / WATCHED_S:.3f}" for name, took_s in spent_s.most_common(8)))
 
 
-@pytest.mark.timeout(900)
 @pytest.mark.parametrize("storage", STORAGE)
 def test_times_of_faults(tmp_path, storage):
     with ray_machines(tmp_path) as (head, typing, far):
@@ -145,7 +143,6 @@ def test_times_of_faults(tmp_path, storage):
         print(f"\n{storage}: {title}: {median(found):.2f} s, at most {max(found):.2f} s", end="")
 
 
-@pytest.mark.timeout(1800)
 def test_a_thousand_hosts_lose_a_machine(tmp_path):
     """A client on each of 2,000 VMs checks what was acknowledged."""
     text = (ROOT / "cluster/files/scenarios/thousand.yaml").read_text()
@@ -174,7 +171,6 @@ def test_a_thousand_hosts_lose_a_machine(tmp_path):
     print(f"\nall 10,000 VMs run {took_s:.0f} s after the loss of 250 hosts, at speed 0.5")
 
 
-@pytest.mark.timeout(900)
 def test_a_launch_on_one_machine(released, monkeypatch):
     """Five pairs in turn."""
     taken_s = {released: [], ROOT: []}

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-import pytest
-
 from cluster.files.datacenter import load
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.spec import HostSpec
@@ -16,7 +14,6 @@ RATIO = 1.6
 MOST = 1.3
 
 
-@pytest.mark.timeout(0)
 def test_overcommitment_costs_little() -> None:
     plain = load("thousand")
     desktop = PROFILES["windows-desktop"]

@@ -9,7 +9,6 @@ from dataclasses import replace
 from itertools import pairwise
 
 import numpy as np
-import pytest
 
 from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
@@ -69,7 +68,6 @@ def took_s(datacenter: Datacenter) -> tuple[float, float]:
     return launched_s - began_s, ended_s - launched_s
 
 
-@pytest.mark.timeout(0)
 def test_a_thousand_hosts_with_traffic() -> None:
     plain = thousand()
     full = with_traffic(plain)

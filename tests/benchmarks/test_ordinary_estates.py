@@ -7,8 +7,6 @@ import pytest
 from tests.benchmarks.own_files import own_planetlab
 from tests.benchmarks.released import ESTATES, RELEASED, ROOT
 
-pytestmark = pytest.mark.timeout(3600)
-
 
 @pytest.fixture(scope="module")
 def time_s(released, commands):

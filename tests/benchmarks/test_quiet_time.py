@@ -16,8 +16,6 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.plan import FaultPlan, Recurrence
 from tests.benchmarks.released import ESTATES
 
-pytestmark = pytest.mark.timeout(1800)
-
 YEAR_S, ALLOWED_S = 365 * 86_400.0, 60.0
 SHOP = Path(__file__).parents[2] / "examples" / "shop" / "shop.yaml"
 

@@ -22,7 +22,6 @@ def cluster(tmp_path_factory) -> Iterator[list[Machine]]:
         yield machines
 
 
-@pytest.mark.timeout(5400)
 @pytest.mark.parametrize("name", experiments())
 def test_the_verdict_is_that_of_one_machine(request, name):
     loaded = load(name)

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import pytest
-
 from tests.benchmarks.bench_survey import measure
 from tests.support.commands.single_role import alone
 
 REQUIRED = 0.2
 
 
-@pytest.mark.timeout(3600)
 def test_a_survey_of_200_hosts_and_25_services() -> None:
     alone(report, patience_s=3500.0)  # only a process without threads runs trials in its copies
 

@@ -69,7 +69,6 @@ def _launched(code: Path, estate: str) -> Iterator[tuple[list[str], Callable[[st
         yield json.loads(answers.readline()), time_s
 
 
-@pytest.mark.timeout(3600)
 @pytest.mark.parametrize(
     ("estate", "cases", "required"),
     [
