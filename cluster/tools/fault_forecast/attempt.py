@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import timedelta
@@ -31,6 +31,7 @@ from cluster.tools.fault_forecast.operations import EarlierOrder
 from cluster.tools.fault_forecast.pool_replay import PoolReplay, with_paused_pools
 from cluster.tools.fault_forecast.present import ActiveFault
 from cluster.tools.fault_forecast.returning_vms import HeldGuest
+from cluster.tools.fault_forecast.timing import RestartTimes, period_s
 from cluster.tools.fault_forecast.vm_changes import VmChange
 from cluster.tools.fault_forecast.vm_replay import VmReplay
 from fusion.chaos.experiment.evidence import Measurement, Run
@@ -72,10 +73,10 @@ class Effects:
     #: Open waits at some instants around the beginning of the fault, from which their times count.
     wait_readings: tuple[tuple[Wait, ...], ...] = ()
 
-    @property
-    def restarted_s(self) -> float:
-        """Time until all restarted VMs run; 0 without any."""
-        return max((each.runs_after_s or 0.0 for each in self.vms), default=0.0)
+    def restart_times_s(self, without: Container[str]) -> RestartTimes:
+        """Return when VMs run again, except those that ``without`` names."""
+        vms = (each for each in self.vms if each.vm not in without)
+        return {each.vm: each.runs_after_s for each in vms if each.runs_after_s is not None}
 
     @property
     def downtime_s(self) -> float:
@@ -132,8 +133,7 @@ class Attempt:
 
     def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
         datacenter, faults, fault, orders = self._given
-        between_s = max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
-        began_s = LEAD_S + phase * between_s + self._replay_s()
+        began_s = LEAD_S + phase * period_s(datacenter) + self._replay_s()
         settled.set_phase_of_drs(began_s, phase)
         _hold_guests(settled.world, self._held, began_s)
         is_endless = fault.has_duration and not fault.lasts_s

@@ -74,8 +74,7 @@ def _compare(run: LibraryRun, host: str, lasts_s: float | None = None) -> None:
         findings.expect("forecast.present", not differences, "; ".join(differences))
     began_s, before = dc.now, {it["name"]: it for it in dc.services.to_dicts()}
     dc.fault("host_crash", host, duration=lasts_s)
-    # The forecast is the middle one of its tries, so it can be at one end of their spread.
-    error_s = 2 * forecast.spread_s + retry_s(truth)
+    error_s = forecast.spread_s + retry_s(truth)
     # A lease that was not renewed during such a fault is older than in the copy.
     error_s += longest_s(_just_ended(truth, began_s))
     ends_s = [*(it.runs_after_s for it in forecast.vms), *(it.lost_s for it in forecast.services)]
