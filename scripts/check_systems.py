@@ -26,8 +26,8 @@ _ASKS_FOR_SYSTEM = re.compile(
     r"|\b(has|get)attr\((os|signal|socket|select|time)\b|Path\(f?\"/proc"
 )
 
-#: Added to mypy's settings, to skip the functions of the model. They take most of mypy's time, and
-#: can't import the modules that differ between systems.
+#: Added to mypy's settings, to skip the model's functions, which take most of mypy's time. The
+#: model may not import OS-specific modules.
 _WITHOUT_MODEL = """
 [[tool.mypy.overrides]]
 module = ["fusion.*"]

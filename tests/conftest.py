@@ -32,8 +32,8 @@ os.environ.pop("COLUMNS", None)
 os.unsetenv("COLUMNS")
 
 # Few examples every time, many with --hypothesis-profile=thorough. Whatever is slow is so because
-# the machine is busy: no deadlines. The parent is named because Hypothesis has another one where
-# the variable CI is set, and that one ignores --hypothesis-seed.
+# the machine is busy: no deadlines. Name the parent profile: if CI is set, Hypothesis would use one
+# that ignores --hypothesis-seed.
 _PATIENT = settings(
     settings.get_profile("default"), deadline=None, suppress_health_check=[HealthCheck.too_slow]
 )
