@@ -87,7 +87,10 @@ def _compare(run: LibraryRun, host: str, lasts_s: float | None = None) -> None:
         queued_s = [it["phases"].get("queue_s") or 0.0 for it in dc.failovers.to_dicts()]
         error_s += max(queued_s, default=0.0)
     for vm in (it for it in forecast.vms if it.restarts_on and not it.down_already):
-        stops = within(truth.stops(vm.vm), (began_s, dc.now))
+        # A forecast leaves out planned stops, such as a scheduled hibernation.
+        unwanted_s = (to_s for _, to_s in truth.wanted_periods(vm.vm) if to_s > began_s)
+        planned_s = min(unwanted_s, default=dc.now)
+        stops = [it for it in within(truth.stops(vm.vm), (began_s, dc.now)) if it[0] < planned_s]
         real_s = max(stops, key=lambda it: it[1] - it[0], default=(0, began_s))[1] - began_s
         own = (it for it in forecast.accounts if it.name == vm.vm and it.kind == "vm")
         # A guest that runs again may have to wait for its pool or its needs before it works.
