@@ -8,8 +8,7 @@ from cluster.cli.chaos.words import names
 from cluster.tools.chaos.report.answer import account_rows, format_fault
 from cluster.tools.chaos.report.estate_part import explain_whole
 from cluster.tools.chaos.report.left_out import approximation_of, notes_on_shortcuts
-from cluster.tools.chaos.report.notices import MOST_CHECK_LINES
-from cluster.tools.chaos.report.programs import printable
+from cluster.tools.chaos.report.notices import check_outputs
 from cluster.tools.chaos.report.relevant_findings import relevant_findings
 from cluster.tools.chaos.report.service_lanes import service_notes
 from fusion.chaos.experiment.evidence import RUNNING, Evidence, Remark, Run
@@ -97,10 +96,7 @@ def _reactions(evidence: Evidence) -> Iterator[Remark]:
     for service in run.services:
         if notes := service_notes(service, evidence.verdict):
             yield Remark(service.name, notes)
-    for check in run.programs.checks if run.programs else ():
-        if check.exit_code == 0:  # the answer has the output of the others
-            for line in check.output.splitlines()[-MOST_CHECK_LINES:]:
-                yield Remark(check.name, printable(line))
+    yield from check_outputs(evidence, passed=True)  # the answer has the output of the others
 
 
 def _is_surveyed(kind: str) -> bool:

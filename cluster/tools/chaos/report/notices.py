@@ -22,7 +22,7 @@ from fusion.chaos.splits.unexpected_reach import SHARED_PROCESS
 from fusion.health.accounts.words import format_span
 
 #: Last lines of the output of a check that are shown; the report has more.
-MOST_CHECK_LINES = 3
+_MOST_CHECK_LINES = 3
 
 
 def notices_of(evidence: Evidence, reasons: OrderReasons) -> tuple[Remark, ...]:
@@ -34,7 +34,7 @@ def notices_of(evidence: Evidence, reasons: OrderReasons) -> tuple[Remark, ...]:
         *(notice for fault in run.faults for notice in _of_fault(fault, evidence.verdict.why)),
         *_overfilled(run),
         *_orders(run, reasons),
-        *_failed_checks(evidence),
+        *check_outputs(evidence, passed=False),
         *_unread_alerts(run),
         *(Remark("approximated", doubt) for doubt in lasting_doubts(evidence)),
     ]
@@ -89,7 +89,11 @@ def _orders(run: Run, reasons: OrderReasons) -> Iterator[Remark]:
             yield Remark("order", f"{what} completed with a warning: {order.warning}")
 
 
-def _failed_checks(evidence: Evidence) -> Iterator[Remark]:
+def check_outputs(evidence: Evidence, *, passed: bool) -> Iterator[Remark]:
+    """Yield the last output lines of the checks that ``passed``, or of those that didn't.
+
+    The conditions decide that, since they may expect an exit code other than 0.
+    """
     programs = evidence.run.programs
     failed = {
         finding.condition.pattern
@@ -97,6 +101,7 @@ def _failed_checks(evidence: Evidence) -> Iterator[Remark]:
         if finding.condition.figure == EXIT_CODE and finding.judgement is not Judgement.PASS
     }
     for check in programs.checks if programs else ():
-        if check.name in failed:
-            for line in check.output.splitlines()[-MOST_CHECK_LINES:]:
+        has_passed = check.name not in failed
+        if has_passed == passed:
+            for line in check.output.splitlines()[-_MOST_CHECK_LINES:]:
                 yield Remark(check.name, printable(line))

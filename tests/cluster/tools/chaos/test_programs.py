@@ -9,10 +9,19 @@ from pathlib import Path
 import pytest
 import yaml
 
+from cluster.cli.chaos.details import details_of
 from cluster.tools.chaos.file import ExperimentFileError, Loaded, load
 from cluster.tools.chaos.preflight.consent import check_no_programs, check_programs
+from cluster.tools.chaos.report.notices import check_outputs
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
-from fusion.chaos.experiment.evidence import Judgement, Measurement, Run
+from fusion.chaos.experiment.evidence import (
+    BlastRadius,
+    Evidence,
+    Judgement,
+    Measurement,
+    Run,
+    World,
+)
 from fusion.chaos.experiment.program_evidence import (
     CheckResult,
     LogLine,
@@ -132,6 +141,21 @@ def test_verdicts(run: Run, judgement: str, why: str, tmp_path: Path) -> None:
 def test_an_expectation_replaces_the_usual_exit_code(tmp_path: Path) -> None:
     experiment = written(tmp_path, expectations=["exit_code of data == 1"]).experiment
     assert [*map(str, experiment.expectations)] == ["exit_code of data == 1"]
+
+
+@pytest.mark.parametrize("expected", [0, 1])
+@pytest.mark.parametrize("exit_code", [0, 1])
+def test_the_output_of_a_check_is_shown_once(exit_code: int, expected: int, tmp_path: Path) -> None:
+    loaded = written(tmp_path, expectations=[f"exit_code of data == {expected}"])
+    control, run = Run((), {}), run_with(CheckResult("data", exit_code, "3 were lost"))
+    verdict = judge(loaded.experiment, control, run)
+    evidence = Evidence(
+        loaded.experiment, World.SIMULATED, 1, control, run, verdict, BlastRadius((), ()), ""
+    )
+    in_answer = [it.text for it in check_outputs(evidence, passed=False)]
+    in_details = [it.text for it in details_of(evidence, loaded.datacenter)["what happened"]]
+    output = ["3 were lost"]
+    assert (in_answer, in_details) == (([], output) if exit_code == expected else (output, []))
 
 
 def test_remarks_name_delays_and_what_was_not_applied() -> None:
