@@ -128,7 +128,8 @@ def random_course(datacenter: Datacenter, seed: int, until_s: float) -> list[Run
             case 3 if stopped:
                 course.append(asked(at_s, "Vrm/DeleteVm", vrm_pb2.VmOrder(vm=stopped.pop())))
             case 4:
-                course.append(asked(at_s, "Vrm/CreateVm", _new_vm(f"new-{number}")))
+                request = _new_vm(f"new-{number}", datacenter.clusters[0].name)
+                course.append(asked(at_s, "Vrm/CreateVm", request))
             case choice:
                 order = vrm_pb2.MigrateVmOrder(vm=vm, host=host if choice == 3 else "")
                 course.append(asked(at_s, "Vrm/MigrateVm", order))
@@ -136,7 +137,9 @@ def random_course(datacenter: Datacenter, seed: int, until_s: float) -> list[Run
     return course
 
 
-def _new_vm(name: str) -> vrm_pb2.CreateVmRequest:
+def _new_vm(name: str, cluster: str) -> vrm_pb2.CreateVmRequest:
     load = common_pb2.Workload(constant=common_pb2.Workload.Constant(percent=50.0))
-    spec = common_pb2.VmSpec(name=name, vcpus=1, vcpu_mhz=1000.0, memory_bytes=GIB, workload=load)
+    spec = common_pb2.VmSpec(
+        name=name, cluster=cluster, vcpus=1, vcpu_mhz=1000.0, memory_bytes=GIB, workload=load
+    )
     return vrm_pb2.CreateVmRequest(spec=spec, start=True)
