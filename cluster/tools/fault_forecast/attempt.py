@@ -31,7 +31,7 @@ from cluster.tools.fault_forecast.operations import EarlierOrder
 from cluster.tools.fault_forecast.pool_replay import PoolReplay, with_paused_pools
 from cluster.tools.fault_forecast.present import ActiveFault
 from cluster.tools.fault_forecast.returning_vms import HeldGuest
-from cluster.tools.fault_forecast.timing import RestartTimes, period_s
+from cluster.tools.fault_forecast.timing import RestartTimes
 from cluster.tools.fault_forecast.vm_changes import VmChange
 from cluster.tools.fault_forecast.vm_replay import VmReplay
 from fusion.chaos.experiment.evidence import Measurement, Run
@@ -133,7 +133,7 @@ class Attempt:
 
     def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
         datacenter, faults, fault, orders = self._given
-        began_s = LEAD_S + phase * period_s(datacenter) + self._replay_s()
+        began_s = LEAD_S + phase * datacenter.reporting_period_s + self._replay_s()
         settled.set_phase_of_drs(began_s, phase)
         _hold_guests(settled.world, self._held, began_s)
         is_endless = fault.has_duration and not fault.lasts_s

@@ -16,11 +16,6 @@ PHASES = (1 / 6, 3 / 6, 5 / 6)
 type RestartTimes = Mapping[str, float]
 
 
-def period_s(datacenter: Datacenter) -> float:
-    """Return the interval in which each host renews its lease and sends a heartbeat."""
-    return max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
-
-
 def spread_s(
     reported: RestartTimes, tries: Sequence[RestartTimes], datacenter: Datacenter
 ) -> float:
@@ -36,7 +31,7 @@ def spread_s(
         range_s = (max(times_s) - min(times_s)) / tried_share
         middle_s = (min(times_s) + max(times_s)) / 2
         # The tries are centred on the samples of DRS, but not on the renewals of a host.
-        off_centre_s = min(range_s, period_s(datacenter)) * (1 - tried_share) / 2
+        off_centre_s = min(range_s, datacenter.reporting_period_s) * (1 - tried_share) / 2
         largest_s = max(largest_s, abs(reported_s - middle_s) + range_s / 2 + off_centre_s)
     return largest_s
 
