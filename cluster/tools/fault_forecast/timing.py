@@ -1,4 +1,4 @@
-"""How a forecast depends on the instant at which its fault begins.
+"""Effects of a fault's start time on its forecast.
 
 Hosts renew their leases and DRS samples loads at regular intervals. A *phase* is a position within
 these intervals, from 0 to 1. A forecast tries the fault in three phases, and reports one *try*.
