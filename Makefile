@@ -1,5 +1,5 @@
 # Everything runs in .venv, made on first use from the index that pip is set up for.
-# It gets the Python of .python-version from PATH, or the one that PYTHON=... names.
+# It gets the Python of .python-version from PYTHON=..., from PATH, or else through uv.
 BIN := .venv/bin
 
 # Tests start hundreds of processes; without stored bytecode, each compiles all modules again.
@@ -38,14 +38,14 @@ demo: .venv/running
 	@$(BIN)/fusion demo
 	@echo "In a clone, run 'source .venv/bin/activate' first."
 
-# docs/internals/test-suites.md says which tests each suite has, and explains PART, SLICE and MINUTES.
+# docs/internals/test-suites.md says which tests each suite has, and explains PART and MINUTES.
 suite = $(BIN)/python -m tests.support.suites $(if $(PART),--part '$(PART)')
 
 test: .venv/installed
 	@$(suite) short
 
 test-long: .venv/installed
-	@$(suite) long $(if $(SLICE),--slice '$(SLICE)')
+	@$(suite) long
 
 test-nightly: .venv/installed
 	@$(suite) nightly $(if $(MINUTES),--minutes '$(MINUTES)')
@@ -94,4 +94,4 @@ docs: .venv/documenting
 	$(BIN)/python scripts/site/build.py
 
 clean:
-	rm -rf .venv .venv-codegen
+	rm -rf .venv .venv-codegen .uv

@@ -7,6 +7,15 @@ class FusionError(Exception):
     """An error described in one clear sentence; ``str(error)`` is suitable for a terminal."""
 
 
+#: In a message, introduces the commands of programs. They may contain secrets.
+WOULD_RUN = " It would run:"
+
+
+def without_commands(message: str) -> str:
+    """Return an error ``message`` for reports and JSON, without the commands of programs."""
+    return message.partition(WOULD_RUN)[0]
+
+
 class InvalidInput(FusionError):
     """The input can never work as written; nothing was changed."""
 

@@ -16,6 +16,7 @@ from cluster.studies.estates import load_estate
 from cluster.studies.policies import decisions_for
 from fusion.agents.reward import Passed, Reward, energy_and_waiting
 from fusion.arrays import Ints
+from fusion.base.repeatable import dot
 from fusion.errors import InvalidInput
 from fusion.studies.definitions import JOULES_PER_KWH
 from fusion.studies.draws import repeat_of
@@ -156,7 +157,7 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
         now = self._last = (
             study.state.now_s,
             float(np.add.reduce(study.host_meter.joules)) / JOULES_PER_KWH,
-            float(study.vm_meter.unmet_mhz_s @ self._per_vcpu),
+            float(dot(study.vm_meter.unmet_mhz_s, self._per_vcpu)),
             study.migrations_begun,
         )
         lacking_s = self._without_host_s(last[0], now[0])
@@ -181,7 +182,7 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
         estate = self.estate
         begins_s = np.maximum(estate.vm_starts_s[rows], from_s)
         lasting_s = np.maximum(np.minimum(estate.vm_ends_s[rows], until_s) - begins_s, 0.0)
-        return float(lasting_s @ estate.vm_sizes.vcpus[estate.vm_group[rows]])
+        return float(dot(lasting_s, estate.vm_sizes.vcpus[estate.vm_group[rows]]))
 
 
 def placement_of(decisions: Decisions, estate: Estate) -> InitialPlacement:

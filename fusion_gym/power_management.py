@@ -14,8 +14,8 @@ from fusion.agents.draft import PlanDraft
 from fusion.agents.switching import PowerView, most_choices, power_mask, power_view, switch
 from fusion.arrays import Bools, Ints
 from fusion.base.calendar import day_s_of
-from fusion.policy.balancing.settings import Automation, PowerSettings
 from fusion.policy.placement import POLICIES
+from fusion.settings.balancing import Automation, PowerSettings
 from fusion.studies.decisions.vrm import VrmDecisions
 from fusion.studies.drafts import Drafts, plan_of
 from fusion.studies.estate import Estate

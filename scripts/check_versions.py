@@ -1,9 +1,10 @@
 """Try the oldest and the newest versions of all dependencies that pyproject.toml allows.
 
-    python -m scripts.check_versions [oldest] [newest]
+    python -m scripts.check_versions [wheels] [oldest] [newest]
 
-Each set is installed into a virtual environment of its own, where the product runs once in virtual
-time and once for real, and some of its tests pass. The interpreter of this script is used for both.
+``wheels`` checks that what an installer chooses needs no compiler on any supported system.
+Each other set is installed into a virtual environment of its own, where the product runs once in
+virtual time and once for real, and some of its tests pass. Both use the interpreter of this script.
 """
 
 from __future__ import annotations
@@ -32,17 +33,40 @@ TESTS = ("files/importers", "frontends/rest", "files/datacenter", "roles/agent/t
 #: Tests of the private parts of Ray that make a launch fast. A launch works without them, slowly.
 OF_RAY = "tests/live/test_ray_shortcuts.py"
 
+#: The systems of docs/start/install.md, as uv names them.
+SYSTEMS = (
+    "x86_64-manylinux_2_28",
+    "aarch64-manylinux_2_28",
+    "aarch64-apple-darwin",
+    "x86_64-apple-darwin",
+    "x86_64-pc-windows-msvc",
+)
+
 
 def main() -> None:
     """Check the sets that the arguments name; the exit code tells whether all work."""
-    chosen = sys.argv[1:] or list(SETS)
-    if unknown := set(chosen) - set(SETS):
-        sys.exit(f"unknown: {', '.join(sorted(unknown))}; choose among {', '.join(SETS)}")
+    checks = ["wheels", *SETS]
+    chosen = sys.argv[1:] or checks
+    if unknown := set(chosen) - set(checks):
+        sys.exit(f"unknown: {', '.join(sorted(unknown))}; choose among {', '.join(checks)}")
     for name in chosen:
         with TemporaryDirectory(prefix=f"fusion-{name}-") as folder:
-            python = install(Path(folder), SETS[name])
-            try_out(Path(folder), python)
+            if name == "wheels":
+                check_wheels(Path(folder))
+            else:
+                try_out(Path(folder), install(Path(folder), SETS[name]))
         print(f"{name}: all works", flush=True)
+
+
+def check_wheels(folder: Path) -> None:
+    """Resolve the dependencies for each system, then require wheels of exactly those versions."""
+    run([sys.executable, "-m", "pip", "install", "--quiet", "--target", folder, "uv"])
+    for system in SYSTEMS:
+        chosen = folder / f"{system}.txt"
+        resolve: list[str | Path] = [folder / "bin" / "uv", "pip", "compile", "--quiet"]
+        resolve += ["--python", sys.executable, "--python-platform", system]
+        run([*resolve, "pyproject.toml", "--output-file", chosen])
+        run([*resolve, "--only-binary", ":all:", chosen, "--output-file", folder / "wheels.txt"])
 
 
 def requirements() -> list[Requirement]:

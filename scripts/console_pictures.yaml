@@ -2,6 +2,7 @@
 datacenter: paris
 starts_at: 2026-03-02 09:00
 seed: 4
+platform: none  # quick demo timers
 heartbeat: {interval: 1s, misses: 3}
 clusters:
   - name: production

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Makes a virtual environment in the folder given, unless one with the right Python is there already.
-# Its Python is $PYTHON, or else the first one on PATH that works. .python-version has the version.
+# Its Python is $PYTHON, or else the first one on PATH that works, or else one that uv provides.
+# .python-version has the version.
 set -euf
 folder=$1
 read -r wanted <"${0%/*}/../.python-version"
@@ -68,4 +69,21 @@ if [ -n "$unsuitable" ]; then
     echo "Not usable (a pre-release, free-threaded, or without venv, ensurepip, ssl, sqlite3 or" \
         "ctypes):$unsuitable" >&2
 fi
-fail "$needed, with venv (Debian: apt-get install python$wanted-venv); install it, or name it: make PYTHON=/path/to/python"
+
+# Prints the path of uv. If PATH has none, pip installs it in .uv, with whichever Python there is.
+find_uv() {
+    command -v uv && return
+    if [ ! -x .uv/bin/uv ]; then
+        python=$(command -v python3 || command -v python) &&
+            "$python" -m venv --clear .uv >&2 &&
+            .uv/bin/pip install --quiet --disable-pip-version-check uv >&2 || return
+    fi
+    echo .uv/bin/uv
+}
+
+echo "$needed; getting it with uv ..."
+# uv would choose an unusable one on PATH over a download.
+uv=$(find_uv) &&
+    "$uv" venv --quiet --clear --no-project ${unsuitable:+--managed-python} --python "$wanted" "$folder" &&
+    "$folder/bin/python" -m ensurepip --default-pip >/dev/null ||
+    fail "$needed, and uv couldn't provide it; install it, or name it: make PYTHON=/path/to/python"

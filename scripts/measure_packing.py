@@ -11,16 +11,16 @@ from __future__ import annotations
 
 import platform
 from collections.abc import Callable
+from compression import zstd
 from pathlib import Path
 from time import thread_time
 
 import lz4
-import zstandard
 
 from cluster.roles.agent.migration.codec import pack
 from fusion.hosts.memory.content import pages
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
-from fusion.migration.settings import Compression
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content
+from fusion.settings.migration import Compression
 
 FIGURES = Path("fusion/migration/packing_figures.py")
 
@@ -61,12 +61,11 @@ def main() -> None:
         "",
         "from collections.abc import Mapping",
         "",
-        "from fusion.hosts.memory.spec import Content",
-        "from fusion.migration.settings import Compression",
+        "from fusion.settings.guest_memory import Content",
+        "from fusion.settings.migration import Compression",
         "",
         "#: Other versions give slightly different ratios.",
-        f'COMPRESSORS = "lz4 {lz4.library_version_string()}, '
-        f'zstd {".".join(map(str, zstandard.ZSTD_VERSION))} level 1"',
+        f'COMPRESSORS = "lz4 {lz4.library_version_string()}, zstd {zstd.zstd_version} level 1"',
         "",
         "#: Processor whose speed was measured, with one thread.",
         f'MACHINE = "{processor()}"',

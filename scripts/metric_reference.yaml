@@ -1,5 +1,6 @@
 # Datacenter from which write_metric_reference.py reads metrics: it has every feature that has some.
 datacenter: metrics
+platform: none  # quick demo timers
 vrm: {standby: true}
 clusters:
   - {name: default, memory_overcommit: true, drs: {interval: 5s, automation: manual}, power_management: {least_hosts: 3}}

@@ -19,13 +19,15 @@ import yaml
 
 from cluster.files.datacenter import load, scenarios
 from cluster.files.datacenter.reading.sources import read_source
+from cluster.files.datacenter.schema.balancing_schema import Balancing
+from cluster.files.datacenter.schema.schema import Heartbeat
 from cluster.telemetry.observe.dashboards import ALL
 from cluster.telemetry.observe.grafana import dashboard_json
 from cluster.telemetry.observe.places import DASHBOARDS, RULES
 from cluster.telemetry.observe.prometheus import alerts_yaml, recordings_yaml
 from cluster.telemetry.observe.timing import RuleTimes, Timing
 from cluster.telemetry.observe.variables import DATACENTER
-from fusion.availability.platforms import PLATFORMS
+from fusion.settings.platforms import NO_PLATFORM, PLATFORMS, default_of, default_s
 
 FILES = Path(__file__).parent.parent / "helm" / "fusion" / "files"
 PLACEHOLDER = "@datacenter@"
@@ -64,12 +66,17 @@ def _only(tree: dict[str, Any], *keys: str) -> dict[str, Any]:
 def chart_files() -> dict[Path, str]:
     """Return the contents of the chart's files, by path."""
     timing = ChartTiming.of(load("demo"))
-    defaults = {name: it.defaults.get("heartbeat.misses") for name, it in PLATFORMS.items()}
-    misses = "".join(f"{name}: {each.value}\n" for name, each in defaults.items() if each)
+    defaults = {
+        name: {
+            "misses": default_of(name, "heartbeat.misses", Heartbeat.misses),
+            "drs_interval": default_s(name, "clusters.drs.interval", Balancing.interval),
+        }
+        for name in (*PLATFORMS, NO_PLATFORM)
+    }
     settings = yaml.safe_dump({it: settings_of(it) for it in scenarios()}, default_flow_style=None)
     texts = {
         Path("scenarios.yaml"): f"# Settings of the packaged scenarios; generated.\n{settings}",
-        Path("heartbeat-misses.yaml"): f"# Defaults of platforms; generated.\n{misses}",
+        Path("platforms.yaml"): f"# Defaults of platforms; generated.\n{yaml.safe_dump(defaults)}",
         Path(RULES, "alerts.yaml"): of_release(alerts_yaml(PLACEHOLDER, timing, "@grafana@")),
         Path(RULES, "recordings.yaml"): recordings_yaml(PLACEHOLDER, timing),
     }

@@ -21,11 +21,11 @@ from cluster.cli.subcommands import COMMANDS, imported_part
 from cluster.rpc.alarms import LEVELS as ALARM_LEVELS
 from cluster.simulated.operators.operations import MIXES
 from cluster.tools.support.collection.folder import PARTS
-from fusion.availability.platforms import NO_PLATFORM, PLATFORMS
 from fusion.chaos.faults.kinds import ENDS, FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES
-from fusion.policy.balancing.settings import LEVELS
-from fusion.storage.load_spec import DISK_PROFILES
+from fusion.settings.balancing import LEVELS
+from fusion.settings.disk_loads import DISK_PROFILES
+from fusion.settings.platforms import NO_PLATFORM, PLATFORMS
 from fusion.studies.decisions.catalogue import POLICIES
 
 _MODES = "off manual automatic"

@@ -1,29 +1,34 @@
-"""Write the tables of defaults on the page about platforms, and keep the text around them."""
+"""Write the table of defaults on the page about platforms, and keep the text around it."""
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from fusion.availability.platforms import PLATFORMS
+from fusion.settings.platforms import PLATFORMS, TYPICAL, Default
 
 PAGE = Path(__file__).parent.parent / "docs" / "features" / "platforms.md"
 FIRST, AFTER = "\n### ", "\n## Limits\n"
 
 
 def reference() -> str:
-    """Return the page, with a section for each platform between its settings and its limits."""
+    """Return the page, with the tables of all platforms between its settings and its limits."""
     text = PAGE.read_text(encoding="utf-8")
     return text[: text.index(FIRST)] + "".join(_tables()) + text[text.index(AFTER) :]
 
 
 def _tables() -> Iterator[str]:
+    yield from _table("Typical values", TYPICAL)
     for name, platform in PLATFORMS.items():
-        yield f"{FIRST}Defaults of `{name}`\n\n| key | value | source |\n|---|---|---|\n"
-        for key, default in platform.defaults.items():
-            value = json.dumps(default.value).replace('"', "")
-            yield f"| `{key}` | `{value}` | {default.source} |\n"
+        own = {key: it for key, it in platform.defaults.items() if it != TYPICAL.get(key)}
+        yield from _table(f"Defaults of `{name}`", own)
+
+
+def _table(title: str, defaults: Mapping[str, Default]) -> Iterator[str]:
+    yield f"{FIRST}{title}\n\n| key | value | source |\n|---|---|---|\n"
+    for key, default in defaults.items():
+        unless = f", unless `{default.unless}` is set" if default.unless else ""
+        yield f"| `{key}` | `{default}`{unless} | {default.source} |\n"
 
 
 if __name__ == "__main__":

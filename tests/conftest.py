@@ -10,6 +10,7 @@ from hypothesis import HealthCheck, settings
 
 pytest_plugins = [
     "tests.support.plugins.collector_failures",
+    "tests.support.plugins.demo_timers",
     "tests.support.plugins.launch_world",
     "tests.support.plugins.seeded_tests",
     "tests.support.suites.default_run",

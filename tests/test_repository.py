@@ -10,8 +10,6 @@ import grimp
 import pytest
 import yaml
 
-from tests.support.suites.division import SLICES
-
 ROOT = Path(__file__).parents[1]
 SOURCE = ("cluster", "fusion", "fusion_gym")
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "tests/support/README.md"])
@@ -110,15 +108,8 @@ def parts_of_the_workflow():
 
 def test_the_workflow_has_all_parts_of_the_ci_script():
     each_night, each_change = parts_of_the_workflow()
-    called = {re.sub(r"\d+$", "[0-9]+", part) for part in (*each_night, *each_change)}
     (parts,) = re.findall(r"=~ \^\((.*)\)\$", (ROOT / ".ci/run").read_text(encoding="utf-8"))
-    assert called == set(parts.split("|")) - {"long"}
-
-
-def test_the_workflow_runs_the_common_part_and_each_slice_once():
-    _, each_change = parts_of_the_workflow()
-    of_long_suite = [part for part in each_change if part.startswith(("long", "common", "slice"))]
-    assert of_long_suite == ["common", *(f"slice-{number + 1}" for number in range(SLICES))]
+    assert {*each_night, *each_change} == set(parts.split("|"))
 
 
 def files_marked_as_generated():

@@ -19,7 +19,7 @@ jobs:
   part:
     name: ${{ matrix.part }}
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 45 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 90 }}
     # Debian has all programs as packages. Tests need the privileges for network namespaces, and an
     # init process that collects the processes which they kill.
     container:
@@ -28,15 +28,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Each change runs the whole long suite: its common part once, and each slice in its own job.
         part: >-
           ${{ fromJSON(github.event_name == 'schedule'
             && '["nightly", "coverage", "versions"]'
-            || '["lint docs short demo", "common",
-            "slice-1", "slice-2", "slice-3", "slice-4", "slice-5", "slice-6",
-            "slice-7", "slice-8", "slice-9", "slice-10", "slice-11", "slice-12",
-            "slice-13", "slice-14", "slice-15", "slice-16", "slice-17", "slice-18",
-            "slice-19", "slice-20", "slice-21", "slice-22", "slice-23", "slice-24"]') }}
+            || '["lint docs short demo", "long"]') }}
     steps:
       - uses: actions/checkout@v5
       # The checkout belongs to another user than the container's root, so git would refuse it.

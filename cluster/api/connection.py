@@ -13,7 +13,6 @@ import grpc
 
 from cluster.api.deployment import Deployment
 from cluster.api.errors import Unreachable
-from cluster.live.run.other_version import launched_by_other_version
 from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
 from cluster.rpc.streams import closing_call
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -95,6 +94,11 @@ class Connection:
 
     async def status(self) -> vrm.Status:
         return await self.call(self._stub.GetStatus, vrm.GetStatusRequest())
+
+    async def count(self, kind: str, name: str = "") -> int:
+        """Return the number of objects of a ``kind``: of all, or of those with this name or ID."""
+        request = vrm.CountObjectsQuery(**{kind: name})
+        return (await self.call(self._stub.CountObjects, request)).count
 
     async def clusters(self, names: Sequence[str] = ()) -> list[vrm.Cluster]:
         request = vrm.ListClustersRequest(names=names)
@@ -192,8 +196,6 @@ class Connection:
                 return self.unreachable()
             case grpc.StatusCode.ALREADY_EXISTS | grpc.StatusCode.OUT_OF_RANGE:
                 return InvalidInput(failure.details() or "it already exists")
-            case grpc.StatusCode.UNIMPLEMENTED:
-                return launched_by_other_version(self.name)
             case _:
                 return error_of(failure, f"the VRM of {self.name}")
 

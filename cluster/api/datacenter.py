@@ -98,6 +98,7 @@ class Datacenter(
         speed: float | None = None,
         run_programs: bool = False,
         publish: Publish = (),
+        exact: bool = False,
     ) -> Self:
         """Start a datacenter in this process, in virtual time; return once its VMs are running.
 
@@ -106,8 +107,9 @@ class Datacenter(
         ``speed`` sets how fast time advances automatically once a port is open. With
         ``run_programs``, the file's real programs run, time advances automatically at speed 1, and
         the call returns once they are ready. A ``RuntimeWarning`` lists any VMs and programs that
-        failed to start, and why.
+        failed to start, and why. With ``exact``, ``run`` and waits for tasks skip no quiet time.
         """
+        is_exact = values.switch(exact, "exact")
         beginning = Beginning.of(
             source,
             seed=seed,
@@ -118,7 +120,9 @@ class Datacenter(
             run_programs=run_programs,
             publish=publish,
         )
-        return cls._simulate(beginning, speed)
+        datacenter = cls._simulate(beginning, speed)
+        datacenter._driver.is_exact = is_exact
+        return datacenter
 
     @classmethod
     def _simulate(cls, beginning: Beginning, speed: float | None) -> Self:
@@ -237,12 +241,16 @@ class Datacenter(
         """Whether it has been closed."""
         return self._driver.closed
 
-    def run(self, duration: Duration, *, skip_quiet: bool = False) -> SkippedTime:
+    def run(
+        self, duration: Duration, *, exact: bool | None = None, skip_quiet: bool | None = None
+    ) -> SkippedTime:
         """Let emulated time pass; a simulated datacenter runs as fast as it can.
 
-        ``skip_quiet`` skips time in which nothing happens. A live datacenter refuses this option.
+        A simulation without real programs skips time in which nothing happens, unless you pass
+        ``exact=True`` or ``skip_quiet=False``. Other datacenters refuse ``skip_quiet=True``.
         """
-        return pass_time(self._driver, duration, skip_quiet, self._driver.run)
+        driver = self._driver
+        return pass_time(driver, duration, driver.run, exact=exact, skip_quiet=skip_quiet)
 
     def wait_until(
         self,

@@ -85,6 +85,10 @@ class Deployment(ABC):
     async def guest_record(self) -> GuestRecord:
         """Return the outages of its guests up to now; only to be read."""
 
+    async def lags(self) -> list[tuple[float, float]]:
+        """Return the periods in which one of its processes was late, and time didn't wait."""
+        return []
+
     @abstractmethod
     def box_files(self, host: str) -> ReadBlackBoxesReply:
         """Return the black boxes of ``host`` in the files of hosts."""

@@ -58,7 +58,7 @@ def validate(
     from cluster.tools.chaos.experiments import experiments
     from cluster.tools.chaos.recognition import is_experiment
 
-    begin_junit(junit, sources)
+    begin_junit(junit)
     packaged = [*scenarios(), *experiments()]
     if is_single(sources, packaged):
         if speed is not None and is_experiment(sources[0]):

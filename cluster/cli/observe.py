@@ -21,6 +21,7 @@ from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import stop_signals
 from cluster.cli.terminal.observer_problems import warn_of_observer
 from cluster.cli.terminal.options import Datasets, Json, RuleFiles, Speed
+from cluster.cli.terminal.output_folders import claim_folder
 from cluster.live.run.observer_record import record_problem
 from cluster.live.run.run_state import RunState, home
 from cluster.telemetry.observe import programs
@@ -251,14 +252,19 @@ def write(
     configuration for that run.
     """
     from cluster.files.datacenter import load
+    from cluster.files.output_files import write_output
     from cluster.telemetry.observe import folder as observe_folder
 
     scrape_s = duration(scrape_interval, "--scrape-interval")
     if scrape_s < 0.001:
         raise InvalidInput("--scrape-interval: must be at least 1ms")
     datacenter = load(source, speed=speed, datasets=datasets)
-    check_folder(folder, "DIR")
-    files = observe_folder.write(folder, datacenter, scrape_s=scrape_s)
+    texts = observe_folder.texts(folder, datacenter, scrape_s=scrape_s)
+    claim_folder(folder, "DIR", texts)
+    files = [folder / name for name in texts]
+    for file, text in zip(files, texts.values(), strict=True):
+        check_folder(file.parent, "DIR")
+        write_output(file, text)
     if json:
         output.document({"datacenter": datacenter.name, "files": [str(file) for file in files]})
         return

@@ -22,10 +22,10 @@ def report(recorded: RecordedRun, replay: Replay) -> None:
         f"{format_duration(replay.simulated_s)} of {recorded.request.datacenter.name}, scraped "
         f"every {format_duration(replay.interval_s)}"
     )
-    if recorded.has_shortcuts:
+    if recorded.omits_requests:
         output.note(
-            "note: the run skipped quiet time or requests, so these are missing from the disk, "
-            "port and heartbeat counters"
+            "note: the experiment omitted requests that were certain to succeed, so these are "
+            "missing from the disk and port counters"
         )
     if left_out := recorded.left_out_clusters:
         output.note(f"note: the experiment left out the unaffected clusters {some_of(left_out)}")

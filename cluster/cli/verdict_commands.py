@@ -19,6 +19,7 @@ _CHECKS = (
     ("audit",),
     ("volume", "audit"),
     ("task", "wait"),
+    ("task", "watch"),
 )
 
 #: Exit code of such a command that has ended without a verdict.
@@ -30,7 +31,8 @@ def runs_experiments(arguments: Sequence[str]) -> bool:
 
 
 def gives_verdict(arguments: Sequence[str]) -> bool:
-    return _begins_with_any(arguments, (*_EXPERIMENTS, *_CHECKS))
+    checks_replay = "--exit" in arguments and _begins_with_any(arguments, [("observe",)])
+    return checks_replay or _begins_with_any(arguments, (*_EXPERIMENTS, *_CHECKS))
 
 
 def _begins_with_any(arguments: Sequence[str], commands: Sequence[tuple[str, ...]]) -> bool:

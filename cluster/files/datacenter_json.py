@@ -19,7 +19,6 @@ from enum import Enum
 from functools import cache
 from typing import Any, Union, cast, get_args, get_origin, get_type_hints
 
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.availability.sites import SecondSite, SiteGroup
 from fusion.chaos.faults.distributions import Duration
@@ -27,9 +26,10 @@ from fusion.chaos.faults.kinds import PLANNED_KINDS
 from fusion.chaos.faults.plan import Between, FaultPlan, plan_fields, plan_values, recurrence
 from fusion.errors import InvalidInput
 from fusion.hosts.changes import HostHistory
-from fusion.hosts.gpus.spec import HostGpus
 from fusion.networks.switching.config import NetworkConfig
-from fusion.programs.spec import Programs
+from fusion.settings.fault_tolerance import PairSettings
+from fusion.settings.gpus import HostGpus
+from fusion.settings.programs import Programs
 from fusion.spec import ClusterSpec, Datacenter
 
 #: Version of files with a datacenter. It rises when a field changes its meaning; new fields have
@@ -43,21 +43,32 @@ _FORMER: dict[Any, frozenset[str]] = {ClusterSpec: frozenset({"drs"})}
 _PLAIN = frozenset({str, int, bool, types.NoneType})
 
 
-def to_json(datacenter: Datacenter, *, with_programs: bool = False) -> dict[str, Any]:
+def to_json(datacenter: Datacenter, *, with_secrets: bool = False) -> dict[str, Any]:
     """Return ``datacenter`` as mappings, lists, text and numbers that JSON represents exactly.
 
-    Records are passed on, and must not name programs. So these are written only on request.
+    Records and reports are passed on, so alarm receivers and programs, which may have secrets, are
+    written only on request.
     """
-    written = _write(datacenter, Datacenter)
+    written = _write(datacenter if with_secrets else _without_receivers(datacenter), Datacenter)
     assert isinstance(written, dict)
-    if with_programs and datacenter.programs is not None:
+    if with_secrets and datacenter.programs is not None:
         written["programs"] = _write(datacenter.programs, Programs)
     return written
 
 
+def _without_receivers(datacenter: Datacenter) -> Datacenter:
+    site = datacenter.second_site
+    return dataclasses.replace(
+        datacenter,
+        alarms=dataclasses.replace(datacenter.alarms, webhooks=(), syslog=()),
+        second_site=site
+        and dataclasses.replace(site, datacenter=_without_receivers(site.datacenter)),
+    )
+
+
 def to_text(datacenter: Datacenter) -> str:
     """Return the content of a file with ``datacenter``, and with the version of its format."""
-    tree = {"format": FORMAT, **to_json(datacenter, with_programs=True)}
+    tree = {"format": FORMAT, **to_json(datacenter, with_secrets=True)}
     return json.dumps(tree, ensure_ascii=False, allow_nan=False) + "\n"
 
 

@@ -15,7 +15,5 @@ def usual_vm(name: str, cluster: str) -> common_pb2.VmSpec:
         vcpu_mhz=2000.0,
         memory_bytes=2 * GIB,
         workload=common_pb2.Workload(constant=common_pb2.Workload.Constant(percent=10.0)),
-        boot_s=10.0,
-        shutdown_s=5.0,
         ha=True,
     )

@@ -11,7 +11,10 @@ from urllib.parse import urlsplit
 
 from cluster.programs.machine import Machine
 from fusion.errors import FusionError, NotFound
-from fusion.programs.spec import Contact
+from fusion.settings.programs import Contact
+
+#: Failure of an attempt that got no answer in time.
+TIMEOUT = "timeout"
 
 _STATUS = re.compile(rb"HTTP/\d\.\d (\d{3})")
 
@@ -33,7 +36,7 @@ async def attempt(
         async with asyncio.timeout(timeout_s):
             return await _connect(contact, machine, addresses)
     except TimeoutError:
-        return "timeout"
+        return TIMEOUT
     except OSError as error:
         return os.strerror(error.errno).lower() if error.errno else str(error)
     except (FusionError, ValueError) as error:

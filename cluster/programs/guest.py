@@ -17,7 +17,7 @@ from cluster.programs.program import Program
 from cluster.programs.system_files import needed_below_run
 from fusion.errors import FusionError, Refused
 from fusion.programs.facts import GuestState, GuestStatus, MergedFacts
-from fusion.programs.spec import ProgramSpec
+from fusion.settings.programs import ProgramSpec
 
 if TYPE_CHECKING:
     from cluster.programs.supervisor import Supervisor

@@ -23,6 +23,7 @@ from cluster.programs import kernel
 from cluster.programs.init.sync_filter import can_hold_syncs
 from cluster.programs.places import ProgramPlaces
 from cluster.programs.system_files import SystemFiles
+from cluster.system.peers import OwnerCheck
 from fusion.errors import FusionError, InvalidInput
 
 if TYPE_CHECKING:
@@ -42,13 +43,14 @@ def main() -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, _MOST_FILES), most))
     files = SystemFiles(places, os.geteuid(), os.getegid())
+    owner = OwnerCheck()  # of the machine's users and network, where ports are published
     kernel.become_user(0, 0)  # before numpy is imported, which starts threads
     kernel.unshare(kernel.NETWORK)
-    asyncio.run(_run(places, files, parent, delays_syncs=can_hold_syncs()))
+    asyncio.run(_run(places, files, parent, owner, delays_syncs=can_hold_syncs()))
 
 
 async def _run(
-    places: ProgramPlaces, files: SystemFiles, parent: int, *, delays_syncs: bool
+    places: ProgramPlaces, files: SystemFiles, parent: int, owner: OwnerCheck, *, delays_syncs: bool
 ) -> None:
     from cluster.files.datacenter_json import from_json
     from cluster.programs.publishing import forward
@@ -75,7 +77,7 @@ async def _run(
     for descriptor, vm, port in parse_published(sys.argv[2:], supervisor.programs, "port"):
         listener = socket.socket(fileno=descriptor)
         supervisor.published[f"{vm}:{port}"] = listener.getsockname()[1]
-        supervisor.spawn((await forward(supervisor, listener, vm, port)).serve_forever())
+        supervisor.spawn((await forward(supervisor, listener, vm, port, owner)).serve_forever())
     supervisor.spawn(serve(listen(places), answer))
     print("ready", flush=True)
     await _until_ended(supervisor, parent)

@@ -12,7 +12,7 @@ from typing import Any
 from cluster.programs.client import SupervisorClient, SupervisorGone
 from cluster.programs.messages import GuestRow, SupervisorStatus
 from fusion.health.troubles import ProgramTroubles
-from fusion.programs.spec import RunningProgram
+from fusion.settings.programs import RunningProgram
 from fusion.vms.states import vm_id
 
 Row = dict[str, Any]

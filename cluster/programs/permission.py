@@ -12,10 +12,10 @@ from pathlib import Path
 from cluster.programs.tool_paths import find_tool
 from cluster.runtime.children import python_command
 from cluster.system.features import Feature
-from fusion.errors import Refused
+from fusion.errors import WOULD_RUN, Refused
 from fusion.programs import words
 from fusion.programs.published import Published, parse_published
-from fusion.programs.spec import Programs
+from fusion.settings.programs import Programs
 from fusion.spec import Datacenter
 
 OPTION = "--run-programs"
@@ -41,7 +41,7 @@ def check_programs(datacenter: Datacenter, *, allowed: bool, option: str = OPTIO
         lines = "".join(f"\n  {line}" for line in command_lines(programs))
         raise Refused(
             f"datacenter {datacenter.name} includes programs that would run with your "
-            f"permissions; add {option} if you trust the file. It would run:{lines}"
+            f"permissions; add {option} if you trust the file.{WOULD_RUN}{lines}"
         )
     if datacenter.speed != 1:
         raise Refused(

@@ -9,17 +9,20 @@ from dataclasses import asdict
 from itertools import islice
 from typing import Any
 
-from cluster.programs.contacts import attempt
+from cluster.programs.contacts import TIMEOUT, attempt
 from cluster.programs.server import Request
 from cluster.programs.supervisor import Supervisor
 from fusion.programs.probe_figures import ProbeFigures
-from fusion.programs.spec import ProbeSpec
+from fusion.settings.programs import ProbeSpec
 
 #: Attempts that are kept for experiments, which read them at each measurement.
 KEPT_ATTEMPTS = 100_000
 
 #: Time after the first start of a program at which probes begin, even if some are not ready.
 BEGIN_WITHIN_S = 60.0
+
+#: Share of its limit for which an attempt has to last in emulated time, if it times out.
+_WHOLE = 0.9
 
 _POLL_S = 0.05
 
@@ -94,7 +97,9 @@ class Probes:
                 spec.contact, supervisor.clients, supervisor.addresses.by_vm, spec.timeout_s
             )
             due_s = max(due_s, wall())
-            if pauses == clock.pauses and not supervisor.is_ending:
+            # The limit of an attempt is wall time, of which a slow machine may have used up most.
+            is_cut_short = failure == TIMEOUT and clock.now() - sent_s < _WHOLE * spec.timeout_s
+            if pauses == clock.pauses and not (supervisor.is_ending or is_cut_short):
                 self._add(index, sent_s, failure)
             else:
                 figures.drop_attempt()

@@ -8,6 +8,7 @@ import struct
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from cluster.system.peers import OwnerCheck
 from fusion.errors import FusionError, Refused
 from fusion.programs.published import Published
 
@@ -30,13 +31,15 @@ def listen_at(published: Published) -> socket.socket:
 
 
 async def forward(
-    supervisor: Supervisor, listener: socket.socket, vm: str, vm_port: int
+    supervisor: Supervisor, listener: socket.socket, vm: str, vm_port: int, owner: OwnerCheck
 ) -> asyncio.Server:
-    """Serve the connections of ``listener``."""
+    """Serve the connections of ``listener`` that ``owner`` admits."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writers = [writer]
         try:
+            if not owner.admits_connection(writer.get_extra_info("socket")):
+                raise Refused("the connection belongs to another user")
             if not (address := supervisor.addresses.by_vm.get(vm)):
                 raise Refused(f"{vm} has no address")
             inner_reader, inner_writer = await supervisor.clients.connect(address, vm_port)

@@ -20,7 +20,7 @@ from fusion.base.names import suggestion
 from fusion.errors import NotFound
 from fusion.networks.gateway import CLIENT_ADDRESS
 from fusion.programs.addresses import Addresses
-from fusion.programs.spec import Programs, ProgramSpec
+from fusion.settings.programs import Programs, ProgramSpec
 from fusion.spec import Datacenter, LaunchedDatacenter
 
 #: Name of the machine of the clients, and of its link.

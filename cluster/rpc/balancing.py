@@ -7,7 +7,7 @@ from enum import StrEnum
 
 from cluster.rpc.v1 import balancing_pb2, common_pb2
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import (
+from fusion.settings.balancing import (
     HOURS,
     Across,
     Automation,

@@ -7,11 +7,11 @@ from typing import NoReturn
 
 from cluster.rpc.v1 import common_pb2 as pb
 from fusion.errors import InvalidInput
-from fusion.hosts.devices.cards import VnicKind
 from fusion.hosts.states import HostState
-from fusion.migration.settings import Compression, NoConvergence
-from fusion.policy.hibernation_plan import WakeOnRequest
-from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.hibernation import WakeOnRequest
+from fusion.settings.migration import Compression, NoConvergence
+from fusion.settings.vnics import VnicKind
 from fusion.vms.states import VmState
 
 

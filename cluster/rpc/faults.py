@@ -37,6 +37,7 @@ def fault_message(fault: Fault) -> pb.FaultSpec:
         lasts_s=fault.lasts_s,
         to_the_end=fault.to_the_end,
         is_timed=fault.is_timed,
+        is_power_cut=fault.is_power_cut,
         numbers={key.name: getattr(given, key.field) for key in fault.kind.spec.keys},
     )
     if isinstance(given, LinkFault):
@@ -68,6 +69,7 @@ def fault_from_message(message: pb.FaultSpec) -> Fault:
         parameters(kind, given, lambda key: key),
         to_the_end=message.to_the_end,
         is_timed=message.is_timed,
+        is_power_cut=message.is_power_cut,
     )
 
 
@@ -125,8 +127,8 @@ class FaultClient:
         message = pb.StartFaultRequest(fault=fault_message(wanted), request_id=request)
         return _started(await _call(self._stub.StartFault, message))
 
-    async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
-        found = await _call(self._stub.ListFaults, pb.ListFaultsRequest())
+    async def under_way(self, *, examined: bool = True, only: str = "") -> list[StartedFault]:
+        found = await _call(self._stub.ListFaults, pb.ListFaultsRequest(only=only))
         return [_started(each) for each in found.faults]
 
     async def recent(self) -> Sequence[FaultSpan]:

@@ -1,6 +1,7 @@
-"""Wait of a launch for the first answers of its services.
+"""Waits of a launch for the first answers of its services, and for its first FT standbys.
 
-An outage counts only once its service has answered, so a fault must not come before that.
+An outage counts only once its service has answered, so a fault must not come before that. Nor must
+it find a VM unprotected only because the datacenter is new.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from contextlib import suppress
 import grpc
 
 from cluster.rpc.v1 import services_pb2 as pb
+from cluster.rpc.v1.agent_pb2 import PAIR_PHASE_COPYING
 from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
@@ -22,6 +24,9 @@ SILENT = "services not responding: "
 
 #: The time limit is ``_WAIT_S`` plus ``_INTERVALS`` heartbeat intervals.
 _WAIT_S, _INTERVALS = 10.0, 5
+
+#: A standby gets the time for so many copies of its whole memory, at this rate or a slower link's.
+_COPIES, _COPY_BPS = 2, 10e9
 
 _POLL_S = 0.25
 _NAMED = 5
@@ -43,6 +48,24 @@ async def wait_for_services(network: Network, clock: Clock, datacenter: Datacent
         if found.awaits_answers:
             await clock.sleep(_POLL_S)
     return silent_services(found)
+
+
+async def wait_for_standbys(network: Network, clock: Clock, datacenter: Datacenter) -> None:
+    """Wait while FT VMs are copied to their standbys, unless a copy doesn't converge."""
+    memory_bytes = sum(vm.spec.memory_bytes for vm in datacenter.vms if vm.spec.fault_tolerance)
+    if not memory_bytes:
+        return
+    from cluster.rpc.v1 import pairs_pb2, pairs_pb2_grpc  # few datacenters need them
+
+    slowest_bps = min(host.migration_bps for host in datacenter.first_hosts)
+    until_s = clock.now() + _WAIT_S + _COPIES * 8 * memory_bytes / min(slowest_bps, _COPY_BPS)
+    stub = pairs_pb2_grpc.FaultToleranceStub(network.channel(VRM))
+    with suppress(grpc.aio.AioRpcError):
+        while (left_s := until_s - clock.now()) > 0:
+            found = await stub.ListPairs(pairs_pb2.ListPairsQuery(), timeout=left_s)
+            if all(pair.phase != PAIR_PHASE_COPYING for pair in found.pairs):
+                return
+            await clock.sleep(datacenter.heartbeat_interval_s)
 
 
 def silent_services(found: pb.ListServicesResponse) -> str:

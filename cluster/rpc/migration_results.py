@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from cluster.rpc.enumerations import COMPRESSION_OF
 from cluster.rpc.pauses import has_ended, paused_s
 from cluster.rpc.v1 import agent_pb2, common_pb2
-from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.migration.result import MigrationResult
-from fusion.migration.settings import Compression
 from fusion.migration.wire import Cost
+from fusion.settings.guest_memory import PAGE_BYTES
+from fusion.settings.migration import Compression
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,9 +9,9 @@ from dataclasses import fields
 
 from cluster.rpc.v1 import services_pb2 as pb
 from fusion.availability.services.history import HistoryPart
-from fusion.availability.services.spec import ServiceSpec, in_order
 from fusion.availability.services.states import ServiceState, State
 from fusion.errors import InvalidInput
+from fusion.settings.services import ServiceSpec, in_order
 
 STATES = {state: pb.ServiceState.Value("SERVICE_STATE_" + state.name) for state in State}
 _STATE_OF = {number: state for state, number in STATES.items()}

@@ -68,8 +68,8 @@ class FaultControl(Protocol):
         One with a duration ends by itself. After an error, nothing is left of it.
         """
 
-    async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
-        """Return all active faults, whoever started them; ``examined``: with their health."""
+    async def under_way(self, *, examined: bool = True, only: str = "") -> list[StartedFault]:
+        """Return all active faults, or ``only`` that of one ID; ``examined``: with their health."""
 
     async def recent(self) -> Sequence[FaultSpan]:
         """Return the active faults, and the last ones that were healed."""

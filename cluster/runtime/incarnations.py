@@ -16,14 +16,14 @@ CREATE TABLE IF NOT EXISTS incarnation (host TEXT PRIMARY KEY, number INTEGER);
 CREATE TABLE IF NOT EXISTS wanted (host TEXT PRIMARY KEY);
 """,
     "CREATE TABLE crashed (host TEXT PRIMARY KEY);",
+    "DROP TABLE crashed;",
 )
 
 
 class Incarnations:
     """Last incarnation of each host, in a database, so that no number is used twice.
 
-    A host is *wanted* from the start of an incarnation until it is switched off. It is *crashed*
-    from a ``host crash`` that took its power until the next request to switch it on or off.
+    A host is *wanted* from the start of an incarnation until it is switched off.
     """
 
     def __init__(self, store: sqlite3.Connection) -> None:
@@ -40,16 +40,11 @@ class Incarnations:
         with self._store:
             self._store.execute("INSERT OR REPLACE INTO incarnation VALUES (?, ?)", (host, number))
             self._store.execute("INSERT OR IGNORE INTO wanted VALUES (?)", (host,))
-            self._store.execute("DELETE FROM crashed WHERE host = ?", (host,))
         return number
 
-    def end(self, host: str, *, by_operator: bool = False) -> None:
-        """Record that ``host`` is switched off; ``by_operator``: with ``host crash``."""
+    def end(self, host: str) -> None:
+        """Record that ``host`` is switched off."""
         with self._store:
-            if not by_operator:
-                self._store.execute("DELETE FROM crashed WHERE host = ?", (host,))
-            elif self.is_wanted(host):
-                self._store.execute("INSERT OR IGNORE INTO crashed VALUES (?)", (host,))
             self._store.execute("DELETE FROM wanted WHERE host = ?", (host,))
 
     def end_all(self, last: Mapping[str, int]) -> None:
@@ -59,10 +54,6 @@ class Incarnations:
                 "INSERT OR REPLACE INTO incarnation VALUES (?, ?)", last.items()
             )
             self._store.execute("DELETE FROM wanted")
-            self._store.execute("DELETE FROM crashed")
-
-    def crashed(self) -> set[str]:
-        return {host for (host,) in self._store.execute("SELECT host FROM crashed")}
 
     def is_wanted(self, host: str) -> bool:
         return bool(self._store.execute("SELECT 1 FROM wanted WHERE host = ?", (host,)).fetchone())

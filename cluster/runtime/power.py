@@ -8,9 +8,6 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 if TYPE_CHECKING:
     from fusion.hosts.changes import HostChange
 
-#: Line in the log of power control after ``fusion host crash``.
-CUT_BY_OPERATOR = "an operator cuts the power"
-
 
 class PowerCut(NamedTuple):
     """Loss of the power of a whole site. While it lasts, ``ended_ago_s`` is None."""

@@ -7,6 +7,8 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.spec import PresentDatacenter
 
+_OF_ARRAYS = (FaultKind.ARRAY_NODE_CRASH, FaultKind.ARRAY_CRASH)
+
 
 def faults_of_parts(datacenter: PresentDatacenter, lasts_s: float = 0.0) -> list[Fault]:
     """Return faults that together stop a site, with both nodes of each pair.
@@ -21,4 +23,8 @@ def faults_of_parts(datacenter: PresentDatacenter, lasts_s: float = 0.0) -> list
         FaultKind.ARRAY_CRASH: tuple(each.name for each in datacenter.arrays if not each.standby),
         FaultKind.HOST_CRASH: tuple(each.name for each in datacenter.hosts),
     }
-    return [Fault(kind, 0.0, lasts_s, names) for kind, names in targets.items() if names]
+    return [
+        Fault(kind, 0.0, lasts_s, names, is_power_cut=kind in _OF_ARRAYS)
+        for kind, names in targets.items()
+        if names
+    ]

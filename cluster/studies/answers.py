@@ -23,6 +23,7 @@ from fusion.policy.host_vms import workloads_only
 from fusion.policy.launch import Launch, place_launch
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.planned_copies import INCOMPLETE
+from fusion.settings.unknowns import Unknown
 from fusion.spec import Datacenter, Dom0
 from fusion.studies.capacity.limits import UNLIMITED, Limits
 from fusion.studies.demands import demands
@@ -41,7 +42,6 @@ from fusion.unknowns.scope import (
     unknowns_in,
     without_spare_memory,
 )
-from fusion.unknowns.spec import Unknown
 from fusion.unknowns.storage_memory import uncounted_storage_memory
 from fusion.unknowns.uncounted_memory import MeasuredRoom
 

@@ -10,6 +10,7 @@ from typing import Any
 
 from fusion.base.calendar import DEFAULT_START
 from fusion.policy.availability.quorum import surplus_hosts
+from fusion.settings.unknowns import Unknown
 from fusion.spec import ArraySpec
 from fusion.studies import not_modelled
 from fusion.studies.assumed_power import hosts_with_assumed_power, sentences_on
@@ -17,7 +18,6 @@ from fusion.studies.demands import longest_judged_s
 from fusion.studies.estate import Estate
 from fusion.units import format_count, format_duration
 from fusion.unknowns.sentences import unknown_sentences
-from fusion.unknowns.spec import Unknown
 
 _DAY_S = 86400.0
 

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import sys
+import warnings
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
+from cluster.files.output_files import claim
+from cluster.files.reports.names import POLICY_STUDY
 from cluster.studies.comparison import Compared, Comparison, Request
 from cluster.studies.policies import PolicyRunner
 from cluster.studies.report.writing import write_report
@@ -56,6 +59,8 @@ def compare(
         pictures=report is not None,
         notes=(*estate.notes, *([f"no confidence intervals: {why_none}"] if why_none else [])),
     )
+    if report is not None:
+        claim(Path(report), POLICY_STUDY, warnings.warn)
     comparison = Comparison(request)
     for _ in comparison.advance(jobs):
         if comparison.failures:

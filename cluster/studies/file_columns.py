@@ -31,11 +31,11 @@ from fusion.arrays import Floats, Ints
 from fusion.base.blocks import block_of
 from fusion.policy.availability.admission import keeps_room
 from fusion.policy.swap_room import scarce_bytes, swap_needs, with_swap_files
+from fusion.settings.unknowns import Unknown
 from fusion.spec import Bursts, ClusterSpec, Datacenter, HostSpec, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
 from fusion.studies.load import Load
-from fusion.unknowns.spec import Unknown
 
 
 def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> Estate:
@@ -205,7 +205,7 @@ def _host_kinds(plan: HostPlan, checked: CheckedFile) -> tuple[Sequence[HostSpec
     curves = 1 if isinstance(power, str) else max(len(power), 1)
     period = lcm(len(plan.group.mhz), curves)
     first = replace(plan, names=plan.names[:period])
-    kinds = list(hosts_of(first, checked.file.clusters))
+    kinds = list(hosts_of(first, checked.file))
     return kinds, np.arange(len(plan.names)) % len(kinds)
 
 

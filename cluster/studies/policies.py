@@ -171,7 +171,7 @@ def _planned(
     """Return ``cluster`` with ``settings`` of balancing, or planned by an ``agent``, which can then
     switch hosts as it did in steps, unless these are to stay on.
     """
-    from fusion.policy.balancing.settings import Automation
+    from fusion.settings.balancing import Automation
 
     balancing, power = cluster.balancing, cluster.power
     if agent is None or agent.planner.only_switches:

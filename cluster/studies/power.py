@@ -24,7 +24,7 @@ def parse_power(written: str | None) -> bool | None:
 
 def with_power(estate: Estate, is_on: bool) -> Estate:
     """Return ``estate``, whose clusters all have power management, or none of them."""
-    from fusion.policy.balancing.settings import Automation  # most studies have no need of it
+    from fusion.settings.balancing import Automation  # most studies have no need of it
 
     automation = Automation.AUTOMATIC if is_on else Automation.OFF
     return estate.changed(
@@ -50,7 +50,7 @@ def notes_on_power(
     different = list(dict.fromkeys(policies))
     if len(different) < 2:
         return ()
-    from fusion.policy.balancing.settings import Automation
+    from fusion.settings.balancing import Automation
 
     saving = all(each.power.automation is Automation.AUTOMATIC for each in estate.clusters)
     known = {each: switches(each) for each in different}

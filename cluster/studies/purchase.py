@@ -37,11 +37,12 @@ from cluster.studies.file_datastores import volumes_of_groups
 from fusion.arrays import Floats
 from fusion.errors import InvalidInput
 from fusion.policy.availability.lost_votes import fewest_voters
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.host_vms import workloads_only
 from fusion.policy.launch import place_launch
 from fusion.policy.placement import PlacementPolicy
+from fusion.settings.balancing import RuleKind
+from fusion.settings.platforms import default_s
 from fusion.spec import (
     Admission,
     AdmissionKind,
@@ -109,6 +110,13 @@ def parse_kind(written: str) -> HostGroup:
             "--buy: Dom0 would use all of this host's memory; give the host more memory"
         )
     return kind
+
+
+def with_usual_boot(checked: CheckedFile, kind: HostGroup) -> HostGroup:
+    """Return ``kind`` with the boot time of the file's platform, unless it states one."""
+    if "boot" in kind.given:
+        return kind
+    return kind.changed(boot=default_s(checked.file.platform, "hosts.boot", kind.boot))
 
 
 def with_measured_dom0(checked: CheckedFile, kind: HostGroup) -> tuple[HostGroup, Sequence[str]]:
@@ -334,7 +342,7 @@ def _new_hosts(
     hosts: list[HostSpec] = []
     for cluster in clusters:
         names = [f"new-{cluster.name}-{number}" for number in range(1, counts[cluster.name] + 1)]
-        hosts += hosts_of(HostPlan("--buy", kind, cluster.name, names), checked.file.clusters)
+        hosts += hosts_of(HostPlan("--buy", kind, cluster.name, names), checked.file)
     return hosts
 
 

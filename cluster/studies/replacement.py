@@ -52,7 +52,7 @@ def replacements(
     found = {}
     for name, own in demands.items():
         plan = HostPlan("--buy", kind, name, ["new"])
-        (new,) = with_assumed_power(list(hosts_of(plan, checked.file.clusters)))
+        (new,) = with_assumed_power(list(hosts_of(plan, checked.file)))
         old = [host for host in hosts if host.cluster == name]
         if old and all(host.power_watts for host in (new, *old)):
             found[name] = Replacement(np.sum(own, axis=0), old, new)

@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_details
 from fusion.storage.pool_spec import MONITORS, PoolSpec
 from fusion.unknowns.questions import unknowns_of_capacity
-from fusion.unknowns.replica_rules import explain_missing_rule, hosts_without_copy
 from fusion.unknowns.sentences import unknown_sentences
-from fusion.unknowns.spec import UnknownKind
 
 
 def storage_notes(datacenter: Datacenter) -> Iterator[str]:
@@ -24,6 +23,7 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
     from cluster.studies.overview_phrases import nearly_full  # other files are checked sooner
     from fusion.policy.planned_copies import INCOMPLETE, PlannedCopies
     from fusion.studies.capacity.pools import datastores, pools_of
+    from fusion.unknowns.replica_rules import explain_missing_rule, hosts_without_copy
 
     yield from map(str, nearly_full(datastores(datacenter)))
     if shortage := PlannedCopies(datacenter).shortage:

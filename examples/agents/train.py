@@ -1,6 +1,6 @@
 """Train `consolidator.py` with Stable-Baselines3. Use this as a starting point for your agents.
 
-pip install ".[train]"    # in a clone
+pip install ".[train]"    # in a clone, with its .venv active
 python examples/agents/train.py --out examples/agents/consolidator.npz
 """
 

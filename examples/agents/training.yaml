@@ -1,6 +1,7 @@
 # The datacenter that train.py uses to train consolidator.py. The cluster is small, so that a day takes
 # half a second. Use other loads and host counts for testing.
 datacenter: training
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 
 clusters:
   - {name: default, placement: balance, power_management: true}

@@ -5,6 +5,7 @@ from statistics import mean
 from cluster import Datacenter
 
 FILE = {
+    "platform": "none",  # quick demo timers
     "hosts": [
         {"name": "cna-{}", "count": 2, "sockets": 2, "cores": 8, "mhz": 2600, "memory": "64GiB"}
     ],

@@ -29,6 +29,7 @@ FILE = {
     "datacenter": "counting",
     "heartbeat": {"interval": "500ms", "misses": 4},
     "storage": {"lease": "3s", "renewal": "1s"},
+    "platform": "none",  # quick demo timers
     "hosts": [{"name": "cna-{}", "count": 3, "cores": 4, "mhz": 2400, "memory": "16GiB"}],
     "vms": [
         {

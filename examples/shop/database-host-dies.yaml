@@ -1,7 +1,7 @@
 # The shop's database host loses power for a minute.
 question: How long do my customers wait when the database host dies?
 datacenter: shop.yaml
-duration: 2m
+duration: 3m
 faults:
   - {name: host-dies, kind: host_crash, at: 20s, lasts: 1m, targets: {host_of: db}}
 hypotheses:

@@ -1,7 +1,7 @@
 # The database host loses power for a minute.
 question: How long is the database down when its host dies?
 datacenter: database.yaml
-duration: 2m
+duration: 3m
 faults:
   - {kind: host_crash, targets: {host_of: db}, at: 20s, lasts: 1m}
 expectations:

@@ -1,6 +1,7 @@
 # The shop as 'fusion demo' launches it: with DRS, fault tolerance and a distributed switch.
 base: shop.yaml
 datacenter: shop
+platform: none  # quick demo timers
 clusters:
   # DRS recommends moves for the report VMs only, so db and pay stay on the host that the demo crashes.
   - name: production

@@ -1,5 +1,6 @@
 # A three-tier shop (web servers, application servers and a database) on two racks of four hosts.
 datacenter: shop
+platform: fusioncompute  # or vsphere, or proxmox
 hosts:
   - {name: "cna-a{}", count: 4, rack: a, sockets: 2, cores: 8, mhz: 2600, memory: 128GiB}
   - {name: "cna-b{}", count: 4, rack: b, sockets: 2, cores: 8, mhz: 2600, memory: 128GiB}

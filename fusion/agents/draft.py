@@ -11,9 +11,9 @@ import numpy as np
 
 from fusion.agents.columns import Rows, show_load
 from fusion.arrays import Bools, Floats, Ints, some
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.snapshot import NORMAL, HostsSnapshot, PlacementRequest, roomy, suitable
 from fusion.policy.together import common_hosts
+from fusion.settings.balancing import RuleKind
 
 
 class PlanView(TypedDict):

@@ -11,6 +11,7 @@ import numpy as np
 from fusion.agents.columns import Rows
 from fusion.agents.draft import PlanDraft
 from fusion.arrays import Bools
+from fusion.base.repeatable import sin
 from fusion.policy.placement import PlacementPolicy, PlacementRequest
 
 DAY_S = 86_400.0
@@ -37,7 +38,7 @@ class PowerView(TypedDict):
 def power_view(draft: PlanDraft, day_s: float) -> PowerView:
     """Return what an agent sees ``day_s`` after midnight."""
     angle = 2 * np.pi * day_s / DAY_S
-    time = np.array([np.sin(angle), np.cos(angle)], dtype=np.float32)
+    time = sin(np.array([angle, angle + np.pi / 2])).astype(np.float32)
     return {"hosts": draft.view()["hosts"], "time": time}
 
 

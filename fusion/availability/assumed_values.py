@@ -2,30 +2,36 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from fusion.availability.guest_clusters.spec import DEFAULT_TAKEOVER_S
-from fusion.availability.platforms import ASSUMED, PLATFORMS
-from fusion.availability.services.spec import ServiceSpec
+from fusion.availability.guest_clusters.spec import DEMO_TAKEOVER_S, GuestClusterSpec
 from fusion.availability.written_keys import (
     OBJECTIVE_KEY,
     RACK_KEY,
     is_objective_chosen,
+    takeover_key,
     written_key,
 )
+from fusion.settings.guest_defaults import DEMO_GUEST
+from fusion.settings.platforms import (
+    ARRAY_BOOT_KEY,
+    TAKEOVER_KEY,
+    default_of,
+    default_s,
+    default_takeover_s,
+    defaults_of,
+)
+from fusion.settings.services import ServiceGroup, ServiceSpec
 from fusion.spec import ClusterSpec, Datacenter, Manager
 from fusion.storage.pool_spec import DEFAULTS, PoolKind
-from fusion.units import parse_duration
 
-#: Boot time of a guest whose file names none.
-GUEST_BOOT_S = 10.0
-
-#: A datacenter with the emulator's own defaults.
-BUILT_IN = Datacenter("own", (ClusterSpec("own"),), ())
+#: A datacenter with the demo timers.
+DEMO = Datacenter("demo", (ClusterSpec("demo"),), ())
 
 
 class Guess(NamedTuple):
-    """The emulator's own default of a key, and the range that is plausible for real datacenters."""
+    """The default of a key that a platform's table lacks, and the range of real datacenters."""
 
     default: float
     low: float
@@ -35,40 +41,40 @@ class Guess(NamedTuple):
 
 #: Leases, misses, restarts and stalls range over the platforms. The other ranges are estimates.
 GUESSES = {
-    "storage.lease": Guess(BUILT_IN.lease_s, 9.0, 125.0),
-    "heartbeat.misses": Guess(BUILT_IN.heartbeat_misses, 3, 10, is_duration=False),
+    "storage.lease": Guess(DEMO.lease_s, 30.0, 125.0),
+    "heartbeat.misses": Guess(DEMO.heartbeat_misses, 3, 10, is_duration=False),
     "clusters.restarts_per_host": Guess(
-        BUILT_IN.clusters[0].restarts_per_host, 8, 1000, is_duration=False
+        DEMO.clusters[0].restarts_per_host, 8, 1000, is_duration=False
     ),
     "storage.pools.stall": Guess(DEFAULTS[PoolKind.FUSIONSTORAGE].stall_s, 6.0, 25.0),
-    "vms.boot": Guess(GUEST_BOOT_S, 10.0, 120.0),
+    "vms.boot": Guess(DEMO_GUEST.boot_s, 20.0, 120.0),
     "hosts.boot": Guess(0.0, 60.0, 600.0),
     "vrm.takeover": Guess(Manager().takeover_s, 60.0, 300.0),
-    "guest_clusters.takeover": Guess(DEFAULT_TAKEOVER_S, 5.0, 60.0),
+    "guest_clusters.takeover": Guess(DEMO_TAKEOVER_S, 5.0, 60.0),
+    ARRAY_BOOT_KEY: Guess(0.0, 120.0, 1800.0),
+    TAKEOVER_KEY: Guess(0.0, 1.0, 60.0),
 }
-
-#: Key of cold starts. Its default can hide an outage, and does not only time one.
-ARRAY_BOOT_KEY = "storage.arrays.boot"
 
 #: Plausible times after which HA gives up. They are derived for Proxmox VE, and not measured.
 SHORTEST_RESTART_TIMEOUT_S = 30.0
 LONGEST_RESTART_TIMEOUT_S = 120.0
 
+#: Keys that state the speed of a host's migrations.
+MIGRATION_SPEED_KEYS = ("hosts.migration_network", "hosts.nics")
+
 #: Keys for which a result depends on whether the file states them.
-ASKED_KEYS = (*GUESSES, ARRAY_BOOT_KEY, OBJECTIVE_KEY, RACK_KEY)
+ASKED_KEYS = (*GUESSES, "vms.memory_profile", *MIGRATION_SPEED_KEYS, OBJECTIVE_KEY, RACK_KEY)
 
 
 def assumed_values(site: Datacenter, key: str) -> dict[str, float]:
     """Return the values of ``key`` that are assumed, by owner; the site has the empty name."""
-    if key not in GUESSES:
+    default = defaults_of(site.platform).get(key)
+    if key not in GUESSES or not (default is None or default.is_assumed):
         return {}
-    usual = GUESSES[key].default
-    platform = PLATFORMS.get(site.platform)
-    if platform is not None and (default := platform.defaults.get(key)):
-        if default.source != ASSUMED:
-            return {}
-        text = str(default.value)
-        usual = parse_duration(text) if GUESSES[key].is_duration else float(text)
+    if key == TAKEOVER_KEY:
+        return dict(assumed_takeovers(site))
+    guess = GUESSES[key]
+    usual = (default_s if guess.is_duration else default_of)(site.platform, key, guess.default)
     written = frozenset(site.written_keys)
     # Another value than the default was chosen too: by an order, or in an older saved state.
     return {
@@ -76,6 +82,33 @@ def assumed_values(site: Datacenter, key: str) -> dict[str, float]:
         for owner, value in _values(site)[key].items()
         if value == usual and written_key(key, owner) not in written
     }
+
+
+def usual_takeover_s(
+    group: ServiceGroup, platform: str, guest_clusters: Iterable[GuestClusterSpec]
+) -> float:
+    """Return the takeover time of a ``group`` that states none.
+
+    A primary among the members of a guest cluster waits for that cluster. A passive member answers
+    the clients that measure services, so it could otherwise lead before it is active.
+    """
+    of_cluster = (it.silence_s for it in guest_clusters if it.chooses_leader(group))
+    return next(of_cluster, default_takeover_s(platform, group.kind))
+
+
+def has_usual_takeover(site: Datacenter, service: ServiceSpec, row: int) -> bool:
+    """Return whether nobody has chosen the takeover of a group, by its ``row`` in ``groups``."""
+    group = service.groups[row]
+    is_usual = group.takeover_s == usual_takeover_s(group, site.platform, site.guest_clusters)
+    return is_usual and takeover_key(service.name, row) not in site.written_keys
+
+
+def assumed_takeovers(site: Datacenter) -> Iterator[tuple[str, float]]:
+    """Yield the VMs of groups with an assumed takeover, each with that time."""
+    for service in site.services:
+        for row, group in enumerate(service.groups):
+            if has_usual_takeover(site, service, row):
+                yield from ((vm, group.takeover_s) for vm in group.vms)
 
 
 def has_objective(service: ServiceSpec, site: Datacenter) -> bool:
@@ -95,6 +128,7 @@ def _values(site: Datacenter) -> dict[str, dict[str, float]]:
         },
         "vms.boot": {vm.spec.name: vm.spec.boot_s for vm in site.vms},
         "hosts.boot": {host.name: host.boot_s for host in site.hosts},
+        ARRAY_BOOT_KEY: {it.name: it.boot_s for it in site.arrays if not it.on_hosts},
         "vrm.takeover": {"": site.manager.takeover_s},
         "guest_clusters.takeover": {it.name: it.takeover_s for it in site.guest_clusters},
     }

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from typing import Any
 
-from fusion.availability.assumed_values import BUILT_IN, GUEST_BOOT_S, assumed_values
-from fusion.availability.platforms import PLATFORMS
+from fusion.availability.assumed_values import DEMO, assumed_values
 from fusion.policy.availability.admission import keeps_room
+from fusion.settings.guest_defaults import guest_defaults
+from fusion.settings.platforms import NO_PLATFORM, PLATFORMS, default_s, defaults_of
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_notes
 from fusion.units import format_duration, parse_duration
@@ -33,15 +33,14 @@ def timers_and_storage(datacenter: Datacenter, more: Sequence[str] = ()) -> str:
 
 def default_timers(platform: str, changed: Sequence[str] = ()) -> str:
     """Return the sentence on timers for a file without boot times that has ``changed`` keys."""
-    hosts_s = _defaults(platform).get("hosts.boot", 0.0)
-    hosts = _boots("hosts", [hosts_s], assumed=1)
-    guests = _boots("guests", [GUEST_BOOT_S], assumed=1)
+    hosts = _boots("hosts", [default_s(platform, "hosts.boot")], assumed=1)
+    guests = _boots("guests", [guest_defaults(platform).boot_s], assumed=1)
     return f"{_whose(platform, changed)}; {hosts}, and {guests}"
 
 
 def whose_timers(site: Datacenter) -> str:
-    """Return a word or two for the sentence on timers: ``proxmox``, ``changed built-in``."""
-    whose = site.platform if _has_timers(site.platform) else "built-in"
+    """Return a word or two for the sentence on timers: ``proxmox``, ``changed demo``."""
+    whose = "demo" if site.platform == NO_PLATFORM else site.platform
     is_changed = not _timers(site).keys().isdisjoint(_changed(site))
     return f"changed {whose}" if is_changed else whose
 
@@ -50,28 +49,27 @@ def _of_site(site: Datacenter, first: Datacenter | None = None) -> str:
     """Return the sentence of one site. Without VMs of its own, it boots those of the ``first``."""
     owner = site if site.vms else first or site
     hosts_s = [host.boot_s for host in site.hosts]
-    guests_s = [vm.spec.boot_s for vm in owner.vms] or [GUEST_BOOT_S]
+    guests_s = [vm.spec.boot_s for vm in owner.vms] or [site.guest_defaults.boot_s]
     hosts = _boots("hosts", hosts_s, len(assumed_values(site, "hosts.boot")))
     guests = _boots("guests", guests_s, len(assumed_values(owner, "vms.boot")) if owner.vms else 1)
     return f"{_whose(site.platform, _changed(site))}; {hosts}, and {guests}"
 
 
 def _changed(site: Datacenter) -> list[str]:
-    usual = {key: own.pop() for key, own in _timers(BUILT_IN).items()} | _defaults(site.platform)
-    found = _timers(site) | _responses(site)
+    found, defaults = _timers(site) | _responses(site), defaults_of(site.platform)
+    usual = {key: own.pop() for key, own in _timers(DEMO).items()}
+    usual |= {key: _comparable(defaults[key].value) for key in found if key in defaults}
     return [key for key, values in found.items() if key in usual and values - {usual[key]}]
 
 
-def _has_timers(platform: str) -> bool:
-    return "storage.lease" in _defaults(platform)
-
-
 def _whose(name: str, changed: Sequence[str]) -> str:
-    whose = "the emulator's own"
-    if _has_timers(name):
+    if name == NO_PLATFORM:
+        whose = "demo timers"
+    elif (lease := PLATFORMS[name].defaults["storage.lease"]).is_assumed:
+        remark = "" if "storage.lease" in changed else f" (with an assumed lease of {lease.value})"
+        whose = f"{PLATFORMS[name].title}'s{remark}"
+    else:
         whose = f"{PLATFORMS[name].title}'s (not counting the election of a new master)"
-    elif name in PLATFORMS:
-        whose += f" (no source was found for {PLATFORMS[name].title}'s)"
     if changed:
         whose += f", except for {', '.join(key.removeprefix('clusters.') for key in changed)}"
     return f"timers are {whose}"
@@ -116,13 +114,8 @@ def _responses(site: Datacenter) -> dict[str, set[object]]:
     }
 
 
-def _defaults(platform: str) -> dict[str, Any]:
-    """Return the defaults of a platform with times in seconds; of a quorum, its watchdog."""
-    defaults = PLATFORMS[platform].defaults if platform in PLATFORMS else {}
-    return {key: _comparable(default.value) for key, default in defaults.items()}
-
-
 def _comparable(value: object) -> object:
+    """Return a default with times in seconds; of a quorum, its watchdog."""
     if isinstance(value, Mapping):
         value = value.get("watchdog")
     return parse_duration(value) if isinstance(value, str) and value[0].isdigit() else value

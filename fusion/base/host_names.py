@@ -60,6 +60,10 @@ class HostNames:
         self._others = dict.fromkeys(others)
         self.names = tuple(self._hosts | self._others)
 
+    def to_lists(self) -> tuple[list[str], list[str]]:
+        """Return ``hosts`` and ``others``, from which an equal object can be made."""
+        return [*self._hosts], [*self._others]
+
     def among(self, names: Iterable[str]) -> HostNames:
         """Return a copy that selects only among ``names``, which need not be those of hosts."""
         narrowed = HostNames(self._hosts)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import difflib
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 WILDCARD = re.compile(r"[*?\[]")
 
@@ -49,6 +49,13 @@ def is_misspelt(written: str, name: str) -> bool:
     changes = difflib.SequenceMatcher(None, own, its)
     same = sum(block.size for block in changes.get_matching_blocks())
     return max(len(own), len(its)) - same <= 1 + (same >= _LONG_NAME)
+
+
+def narrowed[Item](by_name: Mapping[str, Item], only: str) -> Mapping[str, Item]:
+    """Return the entry called ``only``, if there is one; all entries if ``only`` is empty."""
+    if not only:
+        return by_name
+    return {only: by_name[only]} if only in by_name else {}
 
 
 def suggestion(written: str, possible: Iterable[str], otherwise: str) -> str:

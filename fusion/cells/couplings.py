@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
-from fusion.availability.services.spec import Dependencies
 from fusion.hosts.chassis import sharing_of
 from fusion.networks.switching.addressing import parse_network
 from fusion.networks.switching.config import NetworkConfig
-from fusion.networks.traffic.specification import TrafficIndex
 from fusion.policy.balancing.packaged import is_custom
-from fusion.policy.hibernation_plan import NO_PLAN
 from fusion.policy.launch import place_launch
 from fusion.policy.swap_room import swap_needs
+from fusion.settings.hibernation import NO_PLAN
+from fusion.settings.services import Dependencies
+from fusion.settings.traffic import TrafficIndex
 from fusion.spec import Datacenter, VmSpec, VolumeSpec
 from fusion.storage.busy_arrays import loaded_arrays
 from fusion.storage.datastores import planned_use

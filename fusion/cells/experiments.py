@@ -5,7 +5,7 @@ Whatever isn't known to stay within the cells of its targets needs the whole dat
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from fnmatch import fnmatchcase
 
 from fusion.cells.extraction import only_clusters
@@ -44,28 +44,35 @@ LOCAL_WITHOUT_OPTIONS = frozenset({"vm start", "vm migrate", "vm protect", "ft s
 #: Parties that every part has, and whose link to one host means nothing to other hosts.
 _EVERYWHERE = (PartyRole.VRM, PartyRole.GATEWAY, PartyRole.ARBITER)
 
+type Watched = Mapping[PartyRole, Sequence[str]]
+
 
 class _NeedsWhole(Exception):
     """No part is known to suffice. The message is a clause on the reason."""
 
 
-def part_for(experiment: Experiment, datacenter: Datacenter) -> EstatePart:
+def part_for(
+    experiment: Experiment, datacenter: Datacenter, watched: Watched | None = None
+) -> EstatePart:
     """Return the part of ``datacenter`` in which ``experiment`` has the same result.
 
+    Without conditions, its result is what happens to its targets and to the ``watched`` parties.
     Callers have to watch its runs for the effects in ``spread``.
     """
     if len(datacenter.clusters) < 2:
         return WHOLE
     try:
-        return _smallest_part(experiment, datacenter)
+        return _smallest_part(experiment, datacenter, watched)
     except _NeedsWhole as reason:
         return EstatePart(why_whole=str(reason))
 
 
-def _smallest_part(experiment: Experiment, datacenter: Datacenter) -> EstatePart:
+def _smallest_part(
+    experiment: Experiment, datacenter: Datacenter, watched: Watched | None
+) -> EstatePart:
     if experiment.random_faults:
         raise _NeedsWhole("the faults are random")
-    if not experiment.conditions:
+    if not experiment.conditions and watched is None:
         raise _NeedsWhole("no condition refers to a service or VM")
     epilogue_s = longest_epilogue_s(experiment, datacenter)
     lasts_s = experiment.settle_s + experiment.duration_s + epilogue_s
@@ -75,6 +82,8 @@ def _smallest_part(experiment: Experiment, datacenter: Datacenter) -> EstatePart
     needs = _Needs(datacenter, FaultReach(datacenter, cells))
     for condition in (*experiment.conditions, *experiment.aborts):
         needs.add_condition(condition)
+    for role, names in (watched or {}).items():
+        needs.add_cells(role, names)
     for fault in experiment.faults:
         needs.add_fault(fault)
     for order in experiment.orders:
@@ -117,7 +126,7 @@ class _Needs:
             raise _NeedsWhole(
                 f"the condition on {condition.figure} doesn't refer to a service or VM"
             )
-        self._add_cells(PartyRole.VM, [*vms])
+        self.add_cells(PartyRole.VM, [*vms])
 
     def add_fault(self, fault: PlannedFault) -> None:
         spec = fault.kind.spec
@@ -132,7 +141,7 @@ class _Needs:
         for role, names in (each for end in ends for each in end.items()):
             self._arrays.update(self._arrays_with(role, names))
             if not (is_of_host_links and self._serves_hosts_separately(role, names)):
-                self._add_cells(role, names)
+                self.add_cells(role, names)
 
     def add_order(self, order: ExperimentStep) -> None:
         command = order.command
@@ -143,7 +152,7 @@ class _Needs:
             self._add_roll(command)
             return
         targets = self._select(order.targets, [order.role], f"the operation '{order.action}'")
-        self._add_cells(order.role, targets[order.role])
+        self.add_cells(order.role, targets[order.role])
 
     def check_selectors(self, part: Datacenter) -> None:
         """Check that all selectors match in ``part`` what they match in the whole."""
@@ -161,7 +170,7 @@ class _Needs:
             for host in self._datacenter.hosts
             if host.cluster in clusters or any(fnmatchcase(host.name, it) for it in patterns)
         ]
-        self._add_cells(PartyRole.HOST, hosts or self._parties.names[PartyRole.HOST])
+        self.add_cells(PartyRole.HOST, hosts or self._parties.names[PartyRole.HOST])
 
     def _select(
         self, selector: Selector, roles: Sequence[PartyRole], what: str
@@ -208,7 +217,7 @@ class _Needs:
             if any(name in names for name in parties.get(role, ())):
                 yield array.name
 
-    def _add_cells(self, role: PartyRole, names: Sequence[str]) -> None:
+    def add_cells(self, role: PartyRole, names: Sequence[str]) -> None:
         self._clusters.update(*self._reach.cells_with(role, names))
 
 

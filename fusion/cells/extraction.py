@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Set
 from dataclasses import replace
 
-from fusion.availability.services.spec import Dependencies
 from fusion.hosts.chassis import chassis_of
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import NetworkConfig
-from fusion.networks.traffic.specification import Traffic
 from fusion.policy.launch_space import allocated_at_launch
+from fusion.settings.services import Dependencies
+from fusion.settings.traffic import Traffic
 from fusion.spec import ArraySpec, Datacenter, DatastoreSpec
 
 

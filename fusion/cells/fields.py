@@ -30,7 +30,7 @@ CLASSES: Mapping[type, FieldClasses] = {
             name seed speed tick_s heartbeat_interval_s heartbeat_misses first_port detector lease_s
             renewal_s move_bytes_s sample starts_at failure_rates faults notes study alarms
             standby_vrm platform on_guest_fault memory_profiles starts_overfull packs_automatically
-            written_keys unknowns
+            written_keys unknowns guest_defaults
         """,
         coupling="""
             clusters hosts vms arrays clients services guest_clusters network traffic manager

@@ -31,7 +31,7 @@ class DiskUse(NamedTuple):
     wanted: Floats
     served: Floats
     served_bytes_s: Floats
-    dom0_bytes_s: Floats  # the same, by the work of Dom0: see ``fusion.hosts.devices.disks``
+    dom0_bytes_s: Floats  # the same, by the work of Dom0: see ``fusion.settings.disk_devices``
     volume: Ints  # its index
     array: Ints  # its place in ``FleetDisks.arrays``
 

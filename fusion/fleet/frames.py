@@ -18,13 +18,17 @@ from fusion.hosts.memory import places as memory
 from fusion.hosts.memory.places import Guests, Places, Reclaim
 from fusion.hosts.memory.sharing import frames_saved
 from fusion.hosts.memory.slowdown import READ_S, Slowdown, slowdown
-from fusion.hosts.memory.spec import PAGE_BITS, PAGE_BYTES
+from fusion.settings.disk_loads import TRANSFER_BYTES
+from fusion.settings.guest_memory import PAGE_BITS, PAGE_BYTES
 from fusion.spec import HostSpec, VolumeSpec
 from fusion.storage.load_sharing import NOTHING, Wanted, levels_of_hosts
-from fusion.storage.load_spec import TRANSFER_BYTES
 
 #: Time between two decisions of a host on its memory.
 STEP_S = 10.0
+
+#: Time for which guests that skip their boot count as having run, so that balloons have had the
+#: time to follow them. A host would otherwise begin its launch by swapping.
+_UP_FOR_S = 7 * 86400.0
 
 #: Changes of a guest's speed below this are left out, since each would share out processors again.
 LEAST_CHANGE = 0.002
@@ -102,6 +106,7 @@ class FleetFrames:
         self._expected: Ints = np.zeros((2, len(self._frames)), dtype=np.int64)
         self._served_s: Floats = np.zeros(0)  # reads per second that datastores serve at most
         self._busy_need: Floats = np.zeros(0)  # of the guests in ``_use``
+        self._has_launched_guests = False  # since the last decision
 
     def __bool__(self) -> bool:
         """Whether any host overcommits memory, or has done so."""
@@ -217,7 +222,10 @@ class FleetFrames:
         domains.processors.settle(domains.now_s)
         self._use = self._use._replace(guests=self._guests())
         self._busy_need = domains.vms.busy_need[self._there.rows]
-        if due or changed is OvercommitChange.NEEDS_FRAMES:
+        if self._has_launched_guests:
+            self._has_launched_guests = False
+            self._decide(_UP_FOR_S)
+        elif due or changed is OvercommitChange.NEEDS_FRAMES:
             self._decide(domains.now_s - self._last_s if due else 0.0)
         if due:
             self._last_s = domains.now_s
@@ -347,7 +355,10 @@ class FleetFrames:
         # A guest that has arrived did not boot here, and has the content of its pages.
         unseen = np.isinf(vms.booted_s[rows]) | ~followed[vms.host_row[rows]]
         arrived = new & (vms.guest[rows] != Guest.BOOTING) & unseen
-        arrived |= new & (vms.starts_full[rows] == 1)
+        is_recent = vms.booted_s[rows] >= self._domains.now_s - STEP_S
+        launched = new & (vms.skipped_boot[rows] == 1) & is_recent
+        self._has_launched_guests |= some(launched)
+        arrived |= launched | (new & (vms.starts_full[rows] == 1))
         zero = np.rint(size * vms.zero_share[rows]).astype(np.int64)
         written, none = np.where(arrived, size - zero, 0), np.zeros_like(size)
         there = Places(written, size - written, none, none, none)

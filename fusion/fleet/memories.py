@@ -9,7 +9,7 @@ from fusion.fleet.frames import FleetFrames
 from fusion.hosts.memory.kept import KeptMemory
 from fusion.hosts.memory.ram import GuestRam, PageBatch
 from fusion.hosts.memory.sharing import LinkedMemory, MemoryOrigin
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.spec import VmSpec
 
 

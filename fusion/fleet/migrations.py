@@ -11,8 +11,8 @@ from fusion.errors import InvalidInput, Refused
 from fusion.fleet.domains import WRITING, Domains
 from fusion.fleet.vm_counters import VmCounters
 from fusion.hosts.compute.processors import Guest
+from fusion.settings.guest_faults import FaultyGuest, GuestFault
 from fusion.spec import VmSpec
-from fusion.vms.guest_faults.faults import FaultyGuest, GuestFault
 from fusion.vms.states import VmAction, VmState, next_state, vm_id
 
 
@@ -188,7 +188,7 @@ class FleetMigrations:
     def write_pace(self, host: str, number: int) -> float:
         """Return the present share of its full write rates at which a guest writes memory, 0 to 1.
 
-        It follows the load (see ``fusion.hosts.memory.spec.GuestMemory``) and the share of its
+        It follows the load (see ``fusion.settings.guest_memory.GuestMemory``) and the share of its
         demand that the guest gets. A throttled guest is slowed down by at least the throttle, even
         if it demands little, since slower writes are the purpose of the throttle. 0 for a frozen or
         paused guest.

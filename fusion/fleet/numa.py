@@ -12,14 +12,14 @@ import numpy as np
 from fusion.arrays import Bools, Floats, Ints, places, some, sums
 from fusion.fleet.domains import Domains
 from fusion.fleet.hosted_vms import HostedVms
-from fusion.fleet.vm_table import VmTable
 from fusion.hosts.compute.processors import Guest
-from fusion.hosts.compute.spec import thread_speed
 from fusion.hosts.numa import placement
 from fusion.hosts.numa.balance import next_move
 from fusion.hosts.numa.limits import Wanted, node_limits
 from fusion.hosts.numa.placement import Node
 from fusion.hosts.numa.stalls import Spread, remote_share, stalls
+from fusion.hosts.vm_table import VmTable
+from fusion.settings.scheduler import thread_speed
 from fusion.spec import HostSpec
 
 #: Time between two decisions of a host on its nodes.

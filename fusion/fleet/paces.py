@@ -9,10 +9,10 @@ import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
 from fusion.fleet.domains import Domains
-from fusion.fleet.vm_table import VmTable
 from fusion.hosts.compute.processors import Processors
-from fusion.hosts.compute.spec import thread_speed
 from fusion.hosts.compute.waking import wakes_s
+from fusion.hosts.vm_table import VmTable
+from fusion.settings.scheduler import thread_speed
 from fusion.spec import HostSpec
 
 

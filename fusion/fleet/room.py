@@ -10,10 +10,10 @@ from fusion.arrays import Ints
 from fusion.base.reasons import LackOfRoom
 from fusion.errors import Refused
 from fusion.fleet.view import HOLDS, constant
-from fusion.fleet.vm_table import VmTable
 from fusion.hosts.compute.processors import Processors
 from fusion.hosts.compute.sharing import EXACTNESS_MHZ
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.hosts.vm_table import VmTable
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.spec import HostSpec, VmSpec
 from fusion.units import format_mhz, format_size
 from fusion.vms.states import vm_id

@@ -10,7 +10,7 @@ import numpy as np
 from fusion.arrays import Ints
 from fusion.fleet.view import FleetView
 from fusion.hosts.memory.sharing import LinkedMemory, MemoryOrigin, share, written_pages
-from fusion.hosts.memory.spec import PAGE_BYTES, GuestMemory
+from fusion.settings.guest_memory import PAGE_BYTES, GuestMemory
 
 #: Row of a host, and number of a VM there.
 type Place = tuple[int, int]

@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from fusion.arrays import Bools, Codes, Floats, Ints, same, sums
-from fusion.fleet.vm_table import VmTable
+from fusion.hosts.vm_table import VmTable
 from fusion.vms.states import ON_HOST, VmState
 
 #: States by their codes in ``VmColumns.state``.

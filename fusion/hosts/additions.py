@@ -17,9 +17,9 @@ from fusion.base.valid_names import (
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.hosts.changes import HostChange, is_packed, new_host
 from fusion.hosts.chassis import RESERVED
-from fusion.hosts.compute.spec import MOST_CORES, MOST_SOCKETS
+from fusion.hosts.cpu_models import has_all_of
 from fusion.hosts.numa.rules import MOST_NODES
-from fusion.policy.cpu_models import has_all_of
+from fusion.settings.scheduler import MOST_CORES, MOST_SOCKETS
 from fusion.spec import HostSpec, PresentDatacenter
 from fusion.units import format_size
 

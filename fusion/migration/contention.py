@@ -20,9 +20,9 @@ from fusion.migration.forecast import (
     once_cost,
     path_of,
 )
-from fusion.migration.settings import MigrationSettings
 from fusion.migration.wire import Cost, Path
 from fusion.networks.shaping.max_min import share_links
+from fusion.settings.migration import MigrationSettings
 
 #: Pieces that end within this time end together.
 _ROUNDING_S = 1e-9

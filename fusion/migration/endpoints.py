@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Container
 from typing import NamedTuple
 
-from fusion.hosts.compute.spec import MOST_OWN_SHARE
 from fusion.migration.goodput import WIRE_EFFICIENCY, goodput_bytes_s
 from fusion.networks.shaping.packet_cost import PACKET_BYTES, CoreSpeed, Work, packets_per_s
+from fusion.settings.scheduler import MOST_OWN_SHARE
 from fusion.spec import HostSpec, Nic
 
 #: Work of Dom0 for pages on a card of VMs: each buffer is handed over once, without a switch.

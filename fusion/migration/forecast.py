@@ -9,11 +9,11 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from fusion.hosts.memory.ram import GuestRam, PageBatch
-from fusion.hosts.memory.spec import GuestMemory
 from fusion.migration.page_cost import cost_of
 from fusion.migration.precopy import GiveUp, Precopy, PrecopyStep, RoundFacts, SendRound
-from fusion.migration.settings import HANDOVER_S, Compression, MigrationSettings
 from fusion.migration.wire import DEVICE_STATE_BYTES, Cost, Path
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.migration import HANDOVER_S, Compression, MigrationSettings
 
 #: Number of pieces in which a round is forecast if pages may be skipped when their turn comes.
 PIECES = 64

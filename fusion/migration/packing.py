@@ -14,9 +14,10 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
+from fusion.base.repeatable import dot
 from fusion.migration.packing_figures import PACKED_SHARES, PACKING_BYTES_S
-from fusion.migration.settings import Compression
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content
+from fusion.settings.migration import Compression
 
 
 class PackedFigures(NamedTuple):
@@ -51,8 +52,8 @@ def packed(pages_by_content: Ints, compression: Compression) -> PackedFigures:
     """
     sizes_bytes = pages_by_content * PAGE_BYTES
     return PackedFigures(
-        wire_payload_bytes=round(float(sizes_bytes @ _SHARES[compression])),
-        cpu_s=float(sizes_bytes @ _S_PER_BYTE[compression]),
+        wire_payload_bytes=round(float(dot(sizes_bytes, _SHARES[compression]))),
+        cpu_s=float(dot(sizes_bytes, _S_PER_BYTE[compression])),
     )
 
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Mapping
 
-from fusion.hosts.memory.spec import Content
-from fusion.migration.settings import Compression
+from fusion.settings.guest_memory import Content
+from fusion.settings.migration import Compression
 
 #: Other versions give slightly different ratios.
 COMPRESSORS = "lz4 1.9.4, zstd 1.5.7 level 1"

@@ -5,10 +5,10 @@ from __future__ import annotations
 import numpy as np
 
 from fusion.hosts.memory.ram import PageBatch
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
 from fusion.migration.packing import packed
-from fusion.migration.settings import Compression
 from fusion.migration.wire import PAGE_HEADER_BYTES, ZERO_PAGE_BYTES, Cost
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content
+from fusion.settings.migration import Compression
 
 _ZERO = CONTENTS.index(Content.ZERO)
 

@@ -7,7 +7,7 @@ import math
 from dataclasses import dataclass
 
 from fusion.base.reasons import ObstacleKind, blocked_by
-from fusion.migration.settings import AdaptiveRate, MigrationSettings, NoConvergence
+from fusion.settings.migration import AdaptiveRate, MigrationSettings, NoConvergence
 from fusion.units import format_count, format_duration, format_size
 
 #: Auto-converge as in QEMU. The guest is slowed down by the first share, then by one more step each

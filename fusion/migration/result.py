@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from fusion.migration.settings import Compression
 from fusion.migration.wire import DEVICE_STATE_BYTES, Cost
+from fusion.settings.migration import Compression
 from fusion.units import format_count, format_duration, format_percent, format_size
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 
 #: Header of every page: its address with flags in it (QEMU, migration/ram.c: ``save_page_header``).
 PAGE_HEADER_BYTES = 8

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from fusion.hosts.devices.cards import VnicKind
+from fusion.settings.vnics import VnicKind
 from fusion.spec import HostSpec, VmSpec
 
 #: Functions of one physical card.

@@ -54,9 +54,12 @@ class Amount(NamedTuple):
 
     def remedy_on(self, host: HostSpec, cluster: ClusterSpec) -> str:
         """Return the change of a setting with which more VMs fit on ``host``."""
-        if self.name == "memory" and memory_limit_share(host, cluster) < 1:
-            return "raise limits.memory or the memory_overcommit ratio"
-        return self.remedy
+        if self.name != "memory":
+            return self.remedy
+        limit = "limits.memory or " if memory_limit_share(host, cluster) < 1 else ""
+        # A cluster that states a ratio loses its platform's way of counting.
+        counts = " (with counts: used)" if cluster.counts_used_memory else ""
+        return f"raise {limit}the memory_overcommit ratio{counts}"
 
 
 def _numbers(left: float, need: float) -> tuple[str, str]:

@@ -7,12 +7,12 @@ from dataclasses import replace
 
 import numpy as np
 
+from fusion.hosts.cpu_models import has_all_of
 from fusion.hosts.gpus.room import has_gpu, listed
 from fusion.hosts.numa.room import can_bind
-from fusion.hosts.numa.spec import VmNuma
-from fusion.policy.cpu_models import has_all_of
 from fusion.policy.memory_settings import memory_limit_share
 from fusion.policy.placement import Mask, PlacementRequest
+from fusion.settings.numa import VmNuma
 from fusion.spec import AdmissionKind, ClusterSpec, HostSpec, VmSpec
 from fusion.storage.local_volumes import binding
 

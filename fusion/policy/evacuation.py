@@ -15,7 +15,6 @@ from functools import partial
 import numpy as np
 
 from fusion.arrays import Floats
-from fusion.migration.settings import MigrationSettings
 from fusion.policy.migration_facts import HostFacts, VmFacts, snapshot_of
 from fusion.policy.placement import (
     FilterAndWeigh,
@@ -27,6 +26,7 @@ from fusion.policy.rules import NOWHERE, Tenancy
 from fusion.policy.snapshot import companions
 from fusion.policy.stuck_vms import why_unmovable, why_unplaced
 from fusion.policy.suitable_hosts import SuitableHosts
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import ClusterSpec, HostSpec
 
 #: More than the free memory of any host.

@@ -8,12 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, fields, replace
+from typing import TYPE_CHECKING
 
 import numpy as np
 
-from fusion.policy.snapshot import OwnVms, most_mhz
 from fusion.spec import Datacenter, HostSpec, VmSpec
 from fusion.vms.guest.expected import expected_mhz
+
+if TYPE_CHECKING:
+    from fusion.policy.snapshot import OwnVms
 
 
 @dataclass(frozen=True)
@@ -58,6 +61,8 @@ def less_own_vms(hosts: Iterable[HostSpec], vms: Iterable[VmSpec]) -> list[HostS
 
 
 def _rest_of(host: HostSpec, vms: Sequence[VmSpec]) -> HostSpec:
+    from fusion.policy.snapshot import most_mhz  # most studies start without that module
+
     cpu_mhz = sum(max(expected_mhz(vm), vm.cpu.reservation_mhz) for vm in vms)
     memory_bytes = sum(vm.counted_bytes for vm in vms)
     reserved_bytes = sum(vm.reserved_bytes for vm in vms)
@@ -76,6 +81,8 @@ def own_vms_of(hosts: Sequence[HostSpec]) -> OwnVms | None:
     """Return what ``less_own_vms`` has taken off ``hosts``; None if nothing."""
     if not any(isinstance(host, _RestOfHost) for host in hosts):
         return None
+    from fusion.policy.snapshot import OwnVms
+
     nothing = (0.0,) * len(OwnVms._fields)
     rows = [host.taken if isinstance(host, _RestOfHost) else nothing for host in hosts]
     return OwnVms(*np.array(rows, dtype=np.float64).T)

@@ -16,7 +16,6 @@ from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_of
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.availability.overfilling import restart_memory
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.bounds import Bounds, spares
 from fusion.policy.host_vms import own_vms_of
 from fusion.policy.placement import (
@@ -37,6 +36,7 @@ from fusion.policy.standby_places import StandbyPlaces
 from fusion.policy.swap_room import SwapRoom
 from fusion.policy.together import Unit, common_hosts, keep_room, must_share, units
 from fusion.policy.vcpu_limits import most_vcpus
+from fusion.settings.balancing import RuleKind
 from fusion.spec import ClusterSpec, Datacenter, HostSpec, PlannedVm, VmSpec
 
 OFF = HOST_STATES.index(HostState.POWERED_OFF)

@@ -14,7 +14,6 @@ from fusion.migration.bottlenecks import Bottleneck
 from fusion.migration.contention import Transfer, endings
 from fusion.migration.endpoints import Endpoint
 from fusion.migration.forecast import Guest
-from fusion.migration.settings import HANDOVER_S, Compression, MigrationSettings
 from fusion.policy.availability.ample_room import RestartNeeds
 from fusion.policy.availability.failover_room import FailoverRoom, needs_of, needs_room
 from fusion.policy.availability.restarts import Waiting
@@ -24,6 +23,7 @@ from fusion.policy.migration_facts import HostFacts, VmFacts, snapshot_of
 from fusion.policy.placement import PlacementPolicy, PlacementRequest
 from fusion.policy.rules import Tenancy, sentence
 from fusion.policy.standby_places import StandbyPlaces
+from fusion.settings.migration import HANDOVER_S, Compression, MigrationSettings
 from fusion.spec import ClusterSpec
 from fusion.storage.local_volumes import choose_datastores, local_space
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 
 from fusion.base.names import closest
 from fusion.base.violation import Violation
-from fusion.policy.balancing.settings import Across, Rule, RuleKind, Strength
 from fusion.policy.rules import is_pattern, matches
+from fusion.settings.balancing import Across, Rule, RuleKind, Strength
 
 #: Longest name of a rule, as in FusionCompute.
 MOST_CHARACTERS = 255

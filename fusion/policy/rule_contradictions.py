@@ -9,9 +9,9 @@ from functools import reduce
 from itertools import combinations
 
 from fusion.base.name_index import NameIndex
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
 from fusion.policy.rule_checks import Members
 from fusion.policy.rules import demand, is_pattern, matching_places
+from fusion.settings.balancing import Rule, RuleKind, Strength
 
 #: VMs that a sentence names at most.
 _NAMED = 3

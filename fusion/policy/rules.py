@@ -16,7 +16,7 @@ import numpy as np
 from fusion.arrays import Bools, Ints, some
 from fusion.base.name_index import NameIndex
 from fusion.base.names import format_names
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
+from fusion.settings.balancing import Rule, RuleKind, Strength
 from fusion.spec import HostSpec
 
 #: Row of a VM that is on no host, or on none of a table.

@@ -32,8 +32,8 @@ from fusion.hosts.numa.room import fits_node
 from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_needed
 from fusion.policy.amounts import AMOUNTS
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.rules import NOWHERE, Tenancy
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import VmSpec
 from fusion.vms.guest.expected import expected_mhz
 

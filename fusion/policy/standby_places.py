@@ -13,11 +13,11 @@ import numpy as np
 
 from fusion.arrays import Bools, some
 from fusion.availability.fault_tolerance.host_limits import ProtectedVms
-from fusion.policy.balancing.settings import Rule, RuleKind
-from fusion.policy.cpu_models import has_all_of
+from fusion.hosts.cpu_models import has_all_of
 from fusion.policy.no_host import why_none
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, possible
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import ClusterSpec, HostSpec
 
 

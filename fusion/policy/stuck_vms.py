@@ -6,13 +6,13 @@ from collections.abc import Iterator, Sequence
 
 from fusion.base.names import some_of
 from fusion.base.reasons import ObstacleKind, blocked_by, is_lack_of_room, with_brief
-from fusion.migration.settings import MigrationSettings
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.destinations import why_nowhere
 from fusion.policy.migration_checks import Check, check_destination, check_vm, refusal
 from fusion.policy.migration_facts import HostFacts, VmFacts, under_rules
 from fusion.policy.obstacles import NoRoomToLeave, Shortage
 from fusion.policy.snapshot import HostsSnapshot
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import ClusterSpec, HostSpec
 from fusion.units import format_size
 

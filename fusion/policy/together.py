@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from fusion.arrays import some
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.snapshot import HostsSnapshot, Mask, PlacementRequest, fitting, possible
+from fusion.settings.balancing import RuleKind
 
 #: VMs of a unit whose needs are examined one by one. Of further ones only the sums count.
 _EXAMINED = 32

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput
-from fusion.programs.spec import Programs
+from fusion.settings.programs import Programs
 
 _FORM = re.compile(r"([0-9]{1,5})=([A-Za-z0-9_.-]+):([0-9]{1,5})", re.ASCII)
 

@@ -9,7 +9,7 @@ from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.programs.disk_faults import StoragePath
 from fusion.programs.not_applied import EFFECTS_OF_FAULTS
-from fusion.programs.spec import RunningProgram
+from fusion.settings.programs import RunningProgram
 
 _KEEP_WRITING = "real programs keep writing as long as their VMs are running"
 

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from itertools import count
 
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput
 from fusion.spec import VmSpec, VolumeSpec
-from fusion.storage.volume_id import VolumeId
 
 #: Most volumes of a VM.
 MAX_VOLUMES = 60

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk, Volume, Volumes
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.states import vm_id

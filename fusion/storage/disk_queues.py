@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 
+from fusion.base.volume_id import VolumeId
 from fusion.spec import ArraySpec
 from fusion.storage.queue import QueueLoad, ServiceQueue
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volumes
 
 #: Host of everything that is not on local disks.

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from fusion.storage.load_spec import NO_QOS, VolumeQos
+from fusion.settings.disk_loads import NO_QOS, VolumeQos
 
 #: Share of a second's limit that a volume may take at once after a pause.
 BURST_S = 0.1

@@ -41,12 +41,13 @@ def boot_delay_s(arrays: Sequence[ArraySpec], vms: Sequence[VmSpec]) -> float:
 
 
 def launch_boots_s(datacenter: Datacenter) -> float:
-    """Return the time that boots can add to a launch: of hosts, of the management, of other VMs."""
-    vms_s = longest_boot_s(datacenter.arrays, [each.spec for each in datacenter.vms])
-    hosts_s = max((host.boot_s for host in datacenter.hosts), default=0.0)
+    """Return the time that boots can add to a launch: of a host that is off, and of its own VMs."""
+    off = {host.name: host.boot_s for host in datacenter.hosts if not host.start}
+    own = [vm.spec for vm in datacenter.vms if vm.spec.belongs_to_host and vm.spec.pinned_to in off]
+    here_s = max(off.values(), default=0.0) + longest_boot_s(datacenter.arrays, own)
     second = datacenter.second_site
     there_s = launch_boots_s(second.datacenter) if second else 0.0
-    return max(hosts_s + 2 * vms_s, there_s)
+    return max(here_s, there_s)
 
 
 def reads_to_boot(vm: VmSpec) -> bool:

@@ -9,10 +9,10 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, grown
-from fusion.hosts.devices.disks import RELATIVE_WORK
+from fusion.settings.disk_devices import RELATIVE_WORK
+from fusion.settings.disk_loads import DiskLoad, VolumeQos, most_operations_s
 from fusion.spec import VmSpec, VolumeSpec
 from fusion.storage.entry_limits import Written
-from fusion.storage.load_spec import DiskLoad, VolumeQos, most_operations_s
 
 FIRST_ROOM = 16
 

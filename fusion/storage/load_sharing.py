@@ -82,7 +82,7 @@ def fair_level(capacity: float, wanted: Floats, weight: Floats) -> float:
     if wanted.sum() <= capacity:
         return math.inf
     ratio = wanted / weight  # a guest is served completely at this level
-    order = ratio.argsort()
+    order = ratio.argsort(kind="stable")
     ratio, wanted, weight = ratio[order], wanted[order], weight[order]
     served = wanted.cumsum() - wanted  # of all that are served completely before this one
     contending = weight.sum() - (weight.cumsum() - weight)

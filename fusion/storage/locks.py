@@ -132,6 +132,11 @@ class Locks:
         raised = self._raise(rows, epoch, now_s)
         return Fenced(np.maximum(self._older_end_s[rows] - now_s, 0.0), raised)
 
+    def age(self, before_s: float, by_s: float) -> None:
+        """Let skipped time count for the leases that nobody has renewed since ``before_s``."""
+        self._granted_s[self._granted_s < before_s] -= by_s
+        self._older_end_s -= by_s
+
     def hand_over(self, vm_number: int, from_epoch: int, to_epoch: int, now_s: float) -> HandOver:
         """Transfer a VM from ``from_epoch`` to ``to_epoch``, if the former is current.
 

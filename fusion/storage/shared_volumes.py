@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput, Refused
 from fusion.storage.attachments import Attachment, Attachments
 from fusion.storage.reservations import Reservation
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volumes
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.states import vm_id

@@ -9,11 +9,11 @@ from dataclasses import astuple
 from functools import lru_cache
 from typing import NamedTuple
 
+from fusion.base.volume_id import VolumeId
+from fusion.settings.disk_loads import DiskLoad, VolumeQos
 from fusion.spec import VolumeSpec, indexed
 from fusion.storage.attached_volumes import id_of
-from fusion.storage.load_spec import DiskLoad, VolumeQos
 from fusion.storage.swap_files import SwapFile
-from fusion.storage.volume_id import VolumeId
 from fusion.units import distinct_sizes, format_size
 
 _DIGESTS = 1 << 64

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.storage.layers import Changes, Freed, Layer
 from fusion.storage.snapshots import Snapshots
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volume
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.states import vm_id

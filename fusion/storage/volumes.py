@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from fusion.base.volume_id import VolumeId
 from fusion.errors import DatastoreFull, InvalidInput, NotFound, Refused
 from fusion.spec import DatastoreSpec
 from fusion.storage.blocks import Blocks
 from fusion.storage.datastores import Datastore, DatastoreUse
 from fusion.storage.layers import Freed, Layer, allocated_bytes, write_over
-from fusion.storage.volume_id import VolumeId
 from fusion.units import MAX_SIZE_BYTES, format_size
 from fusion.vms.states import vm_id
 
@@ -165,6 +165,10 @@ class Volumes:
         for of_vm in list(self._of_vm.values()):
             yield from list(of_vm.values())
         yield from [volume for volume in list(self.moved.values()) if not volume.owner]
+
+    def select(self, ids: Sequence[VolumeId]) -> Iterable[Volume]:
+        """Return those of ``ids`` that are here, or all volumes if it is empty."""
+        return filter(None, map(self.known, ids)) if ids else self.all()
 
     def of_vm(self, vm_number: int) -> list[Volume]:
         """Return the volumes that a VM has here, in the order of their indexes."""
@@ -328,8 +332,10 @@ class Volumes:
             raise NotFound(f"array {self._array} has no datastore {datastore!r}")
         self._datastore[datastore].fill(share)
 
-    def use(self) -> tuple[DatastoreUse, ...]:
-        return tuple(datastore.use() for datastore in self.datastores)
+    def use(self, names: Sequence[str] = ()) -> tuple[DatastoreUse, ...]:
+        """Return the use of all datastores, or of those among ``names``."""
+        found = filter(None, map(self._datastore.get, names)) if names else self.datastores
+        return tuple(datastore.use() for datastore in found)
 
 
 def _described(disk: Disk) -> str:

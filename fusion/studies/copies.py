@@ -13,8 +13,8 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.arrays import Ints
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.rules import RuleIndex
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import ClusterSpec
 from fusion.studies.estate import Estate
 from fusion.studies.settings import StudySettings

@@ -10,7 +10,7 @@ import numpy as np
 from fusion.agents.columns import HOST_COLUMNS, MOST, Rows, Scale, vm_rows
 from fusion.agents.draft import PlanDraft, PlanView, view_of
 from fusion.arrays import Bools, Floats, Ints, every, sums
-from fusion.policy.cpu_models import has_all_of
+from fusion.hosts.cpu_models import has_all_of
 from fusion.policy.migration_checks import can_ever_migrate
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest
 from fusion.spec import AdmissionKind

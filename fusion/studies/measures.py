@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, every, sums
+from fusion.base.repeatable import dot
 from fusion.studies.definitions import DEGRADED_SHARE, ROUNDING
 from fusion.studies.estate import Estate
 from fusion.studies.shares import Lack
@@ -71,14 +72,14 @@ class HostMeter:
             if not every(on):
                 watts *= on
             joules = watts.sum(axis=1) * lasting_s
-            self.joules += lasting_s @ watts
-        self.used_mhz_s += lasting_s @ used_mhz
+            self.joules += dot(lasting_s, watts)
+        self.used_mhz_s += dot(lasting_s, used_mhz)
         passed_s = float(lasting_s.sum())
         self.on_s += on * passed_s
         self.serving_s += serving * passed_s
         full = used_mhz >= self._full_mhz
         if np.count_nonzero(full):
-            self.full_s += (lasting_s @ full) * serving
+            self.full_s += dot(lasting_s, full) * serving
         return joules
 
     def add_periods(self, periods: Periods, *, on: Bools) -> Floats:
@@ -119,7 +120,7 @@ class VmMeter:
         """Let times ``[K]`` pass with ``demand_mhz`` ``[K, N]`` of the VMs in ``rows`` (``None``:
         all). Those that are ``migrating`` lose a part of their processor time.
         """
-        demand_mhz_s = lasting_s @ demand_mhz
+        demand_mhz_s = dot(lasting_s, demand_mhz)
         if lack is not None:
             unmet_mhz_s = lack.unmet_mhz * lasting_s[lack.step]
             np.add.at(self.unmet_mhz_s, lack.vm if rows is None else rows[lack.vm], unmet_mhz_s)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from fusion.arrays import Bools, Floats, sums
+from fusion.base.repeatable import dot
 from fusion.studies.definitions import JOULES_PER_KWH
 from fusion.studies.estate import Estate
 from fusion.studies.measures import HostMeter, VmMeter, mean_share
@@ -97,7 +98,7 @@ class Recorder:
             np.array([float(np.count_nonzero(on))]),
             periods.vm_demand_mhz_s.sum(keepdims=True) / lasting_s,
             used_mhz.sum(keepdims=True),
-            np.array([watts @ periods.lasting_s]),
+            np.array([dot(watts, periods.lasting_s)]),
             np.array([float(begun)]),
         )
         if self._records_hosts:

@@ -12,10 +12,10 @@ from fusion.arrays import Floats, places
 from fusion.policy.availability.failover_room import without_hosts
 from fusion.policy.availability.restarts import Waiting
 from fusion.policy.balancing.estimates import automations_of
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.launch import Launch
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.snapshot import NORMAL, PlacementRequest, companions
+from fusion.settings.balancing import Automation
 from fusion.spec import ClusterSpec
 from fusion.studies.cpu_shortage import cpu_shortage, lacks_cpu
 

@@ -7,11 +7,13 @@ hosts and steps are joined, weighted by the work that was done there.
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 
 import numpy as np
 
 from fusion.arrays import Floats, Ints
+from fusion.base.repeatable import dot, exp
 from fusion.studies.estate import Estate
 from fusion.studies.result import Steps
 
@@ -74,10 +76,10 @@ class Queues:
 
         One that has to wait takes the sum of two exponential times, of which one is its own.
         """
-        own = np.exp(-time)
+        own = math.exp(-time)
         apart = self._free - 1
-        close = np.abs(apart) < 1e-6
-        both = (self._free * own - np.exp(-self._free * time)) / np.where(close, 1.0, apart)
+        close = np.abs(apart) < 1e-3  # a smaller divisor would magnify the rounding of exp
+        both = (self._free * own - exp(-self._free * time)) / np.where(close, 1.0, apart)
         both = np.where(close, (1 + time) * own, both)
         longer: Floats = (1 - self.waits) * own + self.waits * both
         return longer
@@ -87,11 +89,11 @@ class Queues:
         ``share``.
         """
         low, high = 0.0, 1.0
-        while share @ self.later(high) > 1 - part:
+        while dot(share, self.later(high)) > 1 - part:
             low, high = high, 2 * high
         for _ in range(_HALVINGS):
             middle = (low + high) / 2
-            above = share @ self.later(middle) > 1 - part
+            above = dot(share, self.later(middle)) > 1 - part
             low, high = (middle, high) if above else (low, middle)
         return high
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from fusion.arrays import Floats
+from fusion.base.repeatable import dot
 
 if TYPE_CHECKING:
     from fusion.studies.result import Result, Steps
@@ -36,7 +37,7 @@ class Rate:
         """Return the amount for the energy of ``steps``, in each of which the power is constant."""
         ends_s = steps.at_s + steps.lasting_s
         means = (self._until(ends_s) - self._until(steps.at_s)) / steps.lasting_s
-        return float(steps.energy_kwh @ means)
+        return float(dot(steps.energy_kwh, means))
 
     def course(self, until_s: float) -> list[tuple[float, float]]:
         """Return the instants until ``until_s`` at which the value changes, and these values."""

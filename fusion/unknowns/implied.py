@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.spec import Datacenter
 from fusion.units import GIB
-from fusion.unknowns.replica_rules import hosts_without_copy
-from fusion.unknowns.spec import Unknown, UnknownKind
 from fusion.unknowns.storage_memory import uncounted_storage_memory
 
 #: A VM of this size that belongs to its host is taken for the controller of its storage.
@@ -18,6 +17,8 @@ def implied_unknowns(site: Datacenter) -> list[Unknown]:
     """Return the storage memory that is not counted, and the HA rules that are taken for given."""
     if not site.pools:
         return []
+    from fusion.unknowns.replica_rules import hosts_without_copy  # few datacenters have pools
+
     own_vms = (vm.spec for vm in site.vms if vm.spec.belongs_to_host)
     with_controller = {
         vm.pinned_to

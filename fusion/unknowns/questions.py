@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.spec import ArraySpec, Datacenter
 from fusion.unknowns.implied import implied_unknowns
-from fusion.unknowns.spec import Unknown, UnknownKind
 
 #: Kinds that matter to the needs of VMs, and so on any hardware.
 _OF_DEMAND = (

@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.spec import Datacenter
 from fusion.unknowns.implied import implied_unknowns
 from fusion.unknowns.questions import all_unknowns
-from fusion.unknowns.spec import Unknown, UnknownKind
 
 #: Kinds with which a refused maintenance may be possible. The others could only add obstacles.
 _OF_REFUSALS = (

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from fusion.base.names import format_names, some_of
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.units import format_count, format_size
-from fusion.unknowns.spec import Unknown, UnknownKind
 
 #: A sentence has as many names as fit on a line, and at least one.
 _LINE = 80

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.spec import NO_DOM0, ArraySpec, Dom0, HostSpec
 from fusion.storage.pool_spec import PoolKind, PoolSpec
 from fusion.units import GIB, TIB
-from fusion.unknowns.spec import Unknown, UnknownKind
 
 _OSD_MEMORY_BYTES = 8 * GIB
 #: Files have no single disks, so the number of OSDs is estimated from the raw space of a host.

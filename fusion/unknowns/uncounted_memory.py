@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.spec import Datacenter, HostSpec
 from fusion.units import format_size
-from fusion.unknowns.spec import Unknown, UnknownKind
 
 
 def uncounted_by_host(unknowns: Iterable[Unknown]) -> dict[str, int]:

@@ -4,7 +4,7 @@ Datacenter files, commands and agents apply the same rules; each adds only the p
 
 ``CHANGEABLE`` is the table of changeable fields. A new changeable property that is a flag, a number
 or a word touches six written files: ``fusion/spec.py`` (field), this one (table, and a rule if it
-needs one), its effect, such as ``fusion/fleet/vm_table.py``, ``protos/cluster/rpc/v1/common.proto``
+needs one), its effect, such as ``fusion/hosts/vm_table.py``, ``protos/cluster/rpc/v1/common.proto``
 (message), ``cluster/files/datacenter/schema/schema.py`` (key), and
 ``cluster/cli/resources/vm_options.py`` (option); see ``fusion.vms.properties``. One with parts of
 its own needs a conversion as well (``cluster/rpc/convert.py``,
@@ -20,7 +20,6 @@ from dataclasses import astuple, fields
 from enum import Enum
 from functools import lru_cache
 
-from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.base.reasons import LackOfRoom
 from fusion.base.valid_names import (
     is_name,
@@ -31,11 +30,14 @@ from fusion.base.valid_names import (
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.memory import layout
-from fusion.hosts.memory.spec import GuestMemory
 from fusion.hosts.numa.rules import numa_violations
 from fusion.networks.card_numbers import number_violations
 from fusion.policy.costs import ROUNDING_MHZ
-from fusion.policy.hibernation_plan import plan_violations
+from fusion.settings.disk_loads import NO_QOS, DiskLoad, VolumeQos
+from fusion.settings.fault_tolerance import pair_violations
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.hibernation import plan_violations
+from fusion.settings.hot_plug import GuestSystem, ScaleBounds
 from fusion.spec import (
     LEAST_STEP_S,
     Bursts,
@@ -49,11 +51,9 @@ from fusion.spec import (
     VolumeSpec,
     Workload,
 )
-from fusion.storage.load_spec import NO_QOS, DiskLoad, VolumeQos
 from fusion.storage.local_volumes import local_violations
 from fusion.units import format_count, format_duration, format_mhz, format_size
 from fusion.vms.boot_needs import MOST_NEEDS
-from fusion.vms.hot_plug.spec import GuestSystem, ScaleBounds
 from fusion.vms.states import VmState
 
 #: The form of a VM's identity, which no name may have.

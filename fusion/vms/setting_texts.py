@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from fusion.hosts.gpus.spec import gpu_text
 from fusion.hosts.numa.rules import numa_text
-from fusion.policy.hibernation_plan import HibernationPlan, format_plan
+from fusion.settings.gpus import gpu_text
+from fusion.settings.hibernation import HibernationPlan, format_plan
 from fusion.spec import CpuQos, VmSpec
 from fusion.units import format_count, format_duration, format_mhz, format_size
 from fusion.vms.rules import changed_fields

@@ -149,6 +149,7 @@ enter() { # a namespace in which only "restricted" pods are admitted
     NAMESPACE=$name
     kubectl label namespace "$NAMESPACE" pod-security.kubernetes.io/enforce=restricted >/dev/null
     cat >"$WORK/lab.yaml" <<YAML
+platform: none
 hosts: [{name: "cna-{:02d}", count: 3, sockets: 2, cores: 8, mhz: 2600, memory: 64GiB}]
 vms: [{name: "web-{:02d}", count: 6, vcpus: 1, mhz: 2000, memory: 2GiB, boot: 2s, shutdown: 1s}]
 clients: [{vms: ["web-{:02d}"], every: 1s, durability: disk}]
@@ -254,8 +255,14 @@ standby() {
     row "the head is killed during that launch: a new datacenter is launched" new_run "$run"
     row "all its hosts and VMs run" all_up
 
+    once "a VM is created" on_head fusion vm create mine
     once "helm upgrade with another value" release "${values[@]}" --set launcher.api=true --force-conflicts
+    once "the VM is still there" on_head fusion vm show mine
     once "the volume has only the new launch" one_launch_on_volume
+    echo 'seed: 2' >>"$WORK/lab.yaml"
+    once "helm upgrade with another file" release "${values[@]}" --force-conflicts
+    once "the new datacenter lacks the VM" refused "not found\|no VM" on_head fusion vm show mine
+    once "the old state is kept" eval 'on_head fusion state list | grep -w kept'
     uninstall
 }
 

@@ -40,8 +40,8 @@ from cluster.runtime.network import Plane
 from cluster.runtime.parties import PARTIES
 from cluster.runtime.role import Endpoint, Role
 from fusion.base import seeds
-from fusion.hosts.memory.spec import PAGE_BYTES, GuestMemory, Mix
-from fusion.migration.settings import Compression, MigrationSettings
+from fusion.settings.guest_memory import PAGE_BYTES, GuestMemory, Mix
+from fusion.settings.migration import Compression, MigrationSettings
 from fusion.spec import (
     GIB,
     NO_DOM0,

@@ -1,4 +1,4 @@
-"""Processor time and wall time of whole commands, with the code of this checkout or of another."""
+"""Processor time and wall time of whole commands."""
 
 import os
 import resource
@@ -9,7 +9,7 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
-from tests.benchmarks.released import ROOT
+from tests.benchmarks.places import ROOT
 
 
 class Cost(NamedTuple):
@@ -34,14 +34,14 @@ class Commands:
             "PYTHONPYCACHEPREFIX": str(folder / "compiled"),
         }
 
-    def run(self, line, code=ROOT, *, folder=None, exit_code=0):
+    def run(self, line, *, folder=None, exit_code=0):
         program, *words = line.split()
         before_s = children_s()
         began_s = time.perf_counter()
         ended = subprocess.run(
             [Path(sys.executable).parent / program, *words],
             cwd=folder or self.folder,
-            env=self.variables | {"PYTHONPATH": str(code)},
+            env=self.variables | {"PYTHONPATH": str(ROOT)},
             capture_output=True,
             text=True,
             check=False,

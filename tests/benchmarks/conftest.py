@@ -6,7 +6,6 @@ import pytest
 import structlog
 
 from tests.benchmarks.commands import Commands
-from tests.benchmarks.released import unpack_released
 
 #: Replaces the time limit of tests, since many benchmarks watch a datacenter for minutes.
 TIMEOUT_S = 7200
@@ -18,11 +17,6 @@ def pytest_configure() -> None:
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     item.add_marker(pytest.mark.timeout(TIMEOUT_S))
-
-
-@pytest.fixture(scope="session")
-def released(tmp_path_factory):
-    return unpack_released(tmp_path_factory.mktemp("released"))
 
 
 @pytest.fixture(scope="session")

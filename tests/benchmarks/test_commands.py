@@ -1,62 +1,55 @@
-"""Everyday commands, each in turn with the latest released version, or with SimGrid."""
+"""Everyday commands, and a study in turn with SimGrid."""
 
 import shutil
 import subprocess
 from pathlib import Path
+from statistics import median
 
 import pytest
 
 from tests.benchmarks.commands import in_pairs
 from tests.benchmarks.own_files import own_planetlab
-from tests.benchmarks.released import LATEST, ROOT, unpack_released
 
 FIRST_SIMULATION = "from cluster import Datacenter\nDatacenter.simulate('demo').close()\n"
 
 
 @pytest.fixture(scope="module")
-def compare(commands, tmp_path_factory):
-    """Return a function that prints the cost of a command beside that with ``LATEST``."""
-    latest = unpack_released(tmp_path_factory.mktemp("latest"), LATEST)
+def show(commands):
+    """Return a function that prints the median cost of a command."""
     commands.run("fusion example shop.yaml")
     commands.run("fusion example database-host-dies.yaml")
     (commands.folder / "first.py").write_text(FIRST_SIMULATION)
 
-    def show(line, required, figure="processor_s", *, exit_code=0, pairs=5):
-        def cost_s(code):
-            return getattr(commands.run(line, code, exit_code=exit_code), figure)
+    def measure(line, *, exit_code=0, runs=5):
+        # The first run compiles the code and fills the caches.
+        _, *costs = [commands.run(line, exit_code=exit_code) for _ in range(1 + runs)]
+        cpu_s, wall_s = median(it.processor_s for it in costs), median(it.wall_s for it in costs)
+        print(f"\n{line}: {cpu_s:.2f} s of CPU time, {wall_s:.2f} s of wall time")
 
-        new_s, old_s, ratio = in_pairs(lambda: cost_s(ROOT), lambda: cost_s(latest), pairs)
-        print(f"\n{line}: {new_s:.2f} s, and {old_s:.2f} s with {LATEST}")
-        print(f"  {ratio:.2f} of the {figure.removesuffix('_s')} time, required {required}")
-
-    return show
+    return measure
 
 
-@pytest.mark.parametrize(
-    ("line", "required"),
-    [("fusion --help", 0.3), ("fusion validate shop.yaml", 0.85), ("python first.py", 0.85)],
-)
-def test_commands_without_a_datacenter(compare, line, required):
-    compare(line, required)
+@pytest.mark.parametrize("line", ["fusion --help", "fusion validate shop.yaml", "python first.py"])
+def test_commands_without_a_datacenter(show, line):
+    show(line)
 
 
-def test_questions_to_a_datacenter(compare, commands):
+def test_questions_to_a_datacenter(show, commands):
     commands.run("fusion up demo --world simulated --detach")
     try:
         commands.run("fusion time pause")
-        compare("fusion status", 0.85)
-        compare("fusion vm list", 0.85)
+        show("fusion status")
+        show("fusion vm list")
     finally:
         commands.run("fusion down")
 
 
-def test_an_experiment_with_its_report(compare):
-    line = "fusion chaos run database-host-dies.yaml --report report"
-    compare(line, 0.6, "wall_s", exit_code=1, pairs=3)
+def test_an_experiment_with_its_report(show):
+    show("fusion chaos run database-host-dies.yaml --report report", exit_code=1, runs=3)
 
 
-def test_ten_simulated_minutes(compare):
-    compare("fusion sim demo --for 10m", 1.0, pairs=3)
+def test_ten_simulated_minutes(show):
+    show("fusion sim demo --for 10m", runs=3)
 
 
 def test_the_planetlab_day_beside_simgrid(commands, tmp_path):

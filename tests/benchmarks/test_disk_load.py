@@ -9,8 +9,8 @@ from dataclasses import replace
 
 from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.settings.disk_loads import DiskLoad, DiskRate
 from fusion.spec import Datacenter
-from fusion.storage.load_spec import DiskLoad, DiskRate
 
 LAUNCH_S, LASTING_S = 40.0, float(os.environ.get("FUSION_BENCHMARK_LASTING", "300"))
 MOST_MS = 20.0

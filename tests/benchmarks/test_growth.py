@@ -5,7 +5,7 @@ from statistics import median
 
 import pytest
 
-from tests.benchmarks.released import ROOT
+from tests.benchmarks.places import ROOT
 
 PAIRS = 3
 

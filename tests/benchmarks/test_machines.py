@@ -1,16 +1,12 @@
 """Cost of a datacenter on three machines, and the times in which faults reach them."""
 
 import os
-import subprocess
-import sys
 import time
 from collections import Counter
-from pathlib import Path
 from statistics import median
 
 import pytest
 
-from tests.benchmarks.launched import launched
 from tests.support.launches.live_launch import becomes
 from tests.support.launches.machines import FUSION, PYTHON, ROOT, ray_machines
 from tests.support.launches.spread import (
@@ -26,7 +22,6 @@ from tests.support.launches.spread import (
     wait_until_healthy,
 )
 
-RELEASED = "9de41679"
 WATCHED_S = 30.0
 
 FIFTY = """
@@ -64,17 +59,6 @@ asyncio.run(main(sys.argv[1]))
 """
 
 
-@pytest.fixture(scope="module")
-def released(tmp_path_factory) -> Path:
-    folder = tmp_path_factory.mktemp("released")
-    archive = subprocess.run(["git", "archive", RELEASED], capture_output=True, check=True)
-    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
-    subprocess.run(
-        [sys.executable, "-m", "compileall", "-q", "cluster", "fusion"], cwd=folder, check=True
-    )
-    return folder
-
-
 def used_s(machines) -> Counter[str]:
     """Return the processor time of all living processes of the machines, by their names."""
     found = Counter()
@@ -91,10 +75,8 @@ def timed(work, *arguments) -> float:
     return time.perf_counter() - began_s
 
 
-@pytest.mark.parametrize("version", ["present", RELEASED])
-def test_fifty_hosts(tmp_path, released, version):
-    code = released if version == RELEASED else ROOT
-    with ray_machines(tmp_path, PYTHONPATH=str(code)) as machines:
+def test_fifty_hosts(tmp_path):
+    with ray_machines(tmp_path) as machines:
         head = machines[0]
         (head.folder / "spread.yaml").write_text(FIFTY)
         began_s, command = time.perf_counter(), ("up", "spread.yaml", "--ray-address=auto")
@@ -109,7 +91,7 @@ def test_fifty_hosts(tmp_path, released, version):
         moves = [("vm", "migrate", "mover", "--to", host) for host in ("cna-03", "cna-02") * 3]
         migration_s = median(timed(done, head, *words) for words in moves)
     idle = spent_s.total() / WATCHED_S
-    print(f"\n{version}: up in {up_s:.0f} s, idle {idle:.2f} cores, migration {migration_s:.2f} s")
+    print(f"\nup in {up_s:.0f} s, idle {idle:.2f} cores, migration {migration_s:.2f} s")
     print(", ".join(f"{name} {took_s / WATCHED_S:.3f}" for name, took_s in spent_s.most_common(8)))
 
 
@@ -169,14 +151,3 @@ def test_a_thousand_hosts_lose_a_machine(tmp_path):
         took_s = time.perf_counter() - began_s
         assert column(head, "lost", "client", "list", "--verify") == [0] * 2000
     print(f"\nall 10,000 VMs run {took_s:.0f} s after the loss of 250 hosts, at speed 0.5")
-
-
-def test_a_launch_on_one_machine(released, monkeypatch):
-    """Five pairs in turn."""
-    taken_s = {released: [], ROOT: []}
-    for code in (released, ROOT) * 5:
-        monkeypatch.chdir(code)
-        monkeypatch.setenv("PYTHONPATH", str(code))
-        with launched("demo") as demo:
-            taken_s[code].append(max(demo.complete_s.values()))
-    print(f"\ndemo: {median(taken_s[ROOT]):.2f} s; {RELEASED}: {median(taken_s[released]):.2f} s")

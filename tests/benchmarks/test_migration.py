@@ -14,7 +14,7 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.migration.settings import Compression
+from fusion.settings.migration import Compression
 from tests.benchmarks.launched import launched
 
 SCENARIO = "migration"  # guests of every kind, 1 Gbit/s

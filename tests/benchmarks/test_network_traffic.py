@@ -12,7 +12,7 @@ import numpy as np
 
 from cluster.files.datacenter import load
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.networks.traffic.specification import RequestSpec, Traffic, TransferSpec
+from fusion.settings.traffic import RequestSpec, Traffic, TransferSpec
 from fusion.spec import Datacenter
 from tests.support.networks.switched_datacenter import switched
 

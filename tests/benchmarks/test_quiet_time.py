@@ -14,7 +14,7 @@ from cluster.simulated.runs.run import RunRequest, run
 from fusion.chaos.faults.distributions import Exponential, LogNormal
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.plan import FaultPlan, Recurrence
-from tests.benchmarks.released import ESTATES
+from tests.benchmarks.places import ESTATES
 
 YEAR_S, ALLOWED_S = 365 * 86_400.0, 60.0
 SHOP = Path(__file__).parents[2] / "examples" / "shop" / "shop.yaml"

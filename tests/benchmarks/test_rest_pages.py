@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-import json
-import ssl
 import time
 from collections.abc import Callable
-from http.client import HTTPSConnection
 from itertools import cycle, islice
 from pathlib import Path
 from typing import NamedTuple
-from urllib.parse import urlsplit
 
-from cluster.live.run.run_state import RunState
-from cluster.live.servers import login
+from tests.benchmarks.https_client import Client
 from tests.benchmarks.launched import Measured, launched
 
 VMS, ROWS = 1_000, 100
@@ -89,33 +84,3 @@ def used_by(measured: Measured, work: Callable[[], None]) -> Used:
         for name in PROCESSES
     }
     return Used(elapsed_s, used)
-
-
-class Client:
-    """A client that sends one request after the other, over one connection."""
-
-    def __init__(self, state: RunState) -> None:
-        context = ssl.create_default_context()
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        self._connection = HTTPSConnection(urlsplit(state.api_url).netloc, context=context)
-        user = login.read(Path(state.folder))
-        self._connection.request(
-            "POST",
-            "/service/session",
-            headers={"X-Auth-User": user.user, "X-Auth-Key": user.password},
-        )
-        answer = self._connection.getresponse()
-        answer.read()
-        self._headers = {"X-Auth-Token": answer.headers["X-Auth-Token"]}
-        self.site = json.loads(self.read("/service/sites"))["sites"][0]["uri"]
-
-    def read(self, address: str) -> bytes:
-        """Return the body of the answer."""
-        self._connection.request("GET", address, headers=self._headers)
-        answer = self._connection.getresponse()
-        body = answer.read()
-        assert answer.status == 200, (address, body)
-        return body
-
-    def close(self) -> None:
-        self._connection.close()

@@ -1,20 +1,19 @@
-"""Trials of a survey of an imported estate, each in turn with that of a released version."""
+"""CPU time of the trials in a survey of an imported estate."""
 
 from __future__ import annotations
 
-import json
 import os
-import subprocess
-import sys
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
-from pathlib import Path
+import re
+from collections.abc import Sequence
 
 import pytest
 
-from tests.benchmarks.released import ESTATES, RELEASED, ROOT
-
-HERE = Path(__file__).parent
+from cluster.files import datacenter as datacenter_file
+from cluster.tools.survey.analysis.harm import FIRST_S, Case
+from cluster.tools.survey.analysis.services import services_of
+from cluster.tools.survey.simulation.trials import trials
+from cluster.tools.survey.survey import Survey
+from tests.benchmarks.places import ESTATES
 
 LONG_CASES = (
     "host esx-01 dies",
@@ -51,37 +50,30 @@ CASES = (
 )
 
 
-@contextmanager
-def _launched(code: Path, estate: str) -> Iterator[tuple[list[str], Callable[[str], float]]]:
-    """Yield the single failures of ``estate``, and a function that times a case with ``code``."""
-    command = [sys.executable, str(HERE / "bench_trials.py"), str(ESTATES / estate)]
-    environment, pipe = os.environ | {"PYTHONPATH": str(code)}, subprocess.PIPE
-    with subprocess.Popen(
-        command, env=environment, stdin=pipe, stdout=pipe, encoding="utf-8"
-    ) as child:
-        answers = child.stdout
-        assert answers is not None
-
-        def time_s(case: str) -> float:
-            print(case, file=child.stdin, flush=True)
-            return float(answers.readline())
-
-        yield json.loads(answers.readline()), time_s
+def _case(text: str, survey: Survey) -> Case:
+    failures = {str(each).replace(".example.org", ""): each for each in survey.failures}
+    text = text.replace(".example.org", "")
+    if pair := re.fullmatch(r"(.*), and (.*) (\d+) s later", text):
+        both = (FIRST_S, failures[pair[1]]), (FIRST_S + int(pair[3]), failures[pair[2]])
+        return Case(both, survey.run.lasts_s)
+    return survey.alone(failures[text])
 
 
 @pytest.mark.parametrize(
-    ("estate", "cases", "required"),
+    ("estate", "cases"),
     [
-        pytest.param("rv-long.yaml", LONG_CASES, 0.30, id="long-timers"),
-        pytest.param("rv.yaml", CASES, 0.65, id="short-timers"),
-        pytest.param("rv-long.yaml", (), 0.25, id="all-single-failures"),
+        pytest.param("rv-long.yaml", LONG_CASES, id="long-timers"),
+        pytest.param("rv.yaml", CASES, id="short-timers"),
+        pytest.param("rv-long.yaml", (), id="all-single-failures"),
     ],
 )
-def test_trials_beside_the_released_version(
-    released: Path, estate: str, cases: Sequence[str], required: float
-) -> None:
-    with _launched(released, estate) as (singles, old), _launched(ROOT, estate) as (_, new):
-        times_s = [(old(case), new(case)) for case in cases or singles]
-    old_s, new_s = map(sum, zip(*times_s, strict=True))
-    print(f"\n{len(times_s)} trials of {estate}: {new_s:.1f} s, and {old_s:.1f} s with {RELEASED}")
-    print(f"  {new_s / old_s:.2f} of the time, required {required}")
+def test_trials(estate: str, cases: Sequence[str]) -> None:
+    file = str(ESTATES / estate)
+    with trials(services_of(datacenter_file.load(file)), file, 1) as run:
+        survey = Survey(run)
+        texts = cases or [str(group[0]) for group in survey.classes]
+        before_s = sum(os.times()[:4])
+        for text in texts:
+            [result] = run.run([_case(text, survey)])
+            assert not result.problem, result.problem
+        print(f"\n{len(texts)} trials of {estate}: {sum(os.times()[:4]) - before_s:.1f} s")

@@ -91,13 +91,18 @@ class Feeder:
     async def add_accounts(self, sample: StateSample) -> None:
         """Add none: nothing fails here."""
 
+    @property
+    def behind(self) -> int:
+        """Number of updates that are waiting for the slowest page."""
+        return max((page.qsize() for page in self.picture.pages._pages), default=0)
+
     def send(self, updates: int) -> None:
         """Send updates, each once all open pages have taken most of those before."""
 
         async def sent() -> None:
             for _ in range(updates):
                 async with asyncio.timeout(PATIENCE_S):
-                    while self.picture.pages.behind > AHEAD:  # noqa: ASYNC110 - pages tell nobody
+                    while self.behind > AHEAD:  # noqa: ASYNC110 - pages tell nobody
                         await asyncio.sleep(0.001)
                 await self.picture.take_sample()
                 await asyncio.sleep(0)  # pages take what was sent

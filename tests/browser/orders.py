@@ -92,12 +92,12 @@ class WorldFaults:
 
         return call
 
-    async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
+    async def under_way(self, *, examined: bool = True, only: str = "") -> list[StartedFault]:
         """Return all faults of the world, also those that tests have begun."""
         return [
             StartedFault(f"fault-{n}", replace(span.fault, at_s=span.began_s))
             for n, span in enumerate(self._world.faults, start=1)
-            if span.ended_s is None
+            if span.ended_s is None and only in ("", f"fault-{n}")
         ]
 
 
@@ -108,20 +108,22 @@ async def _present(world: SimulatedWorld) -> Present:
     return present_with(running, outside(lambda: world.run(asked)), [])
 
 
-def connection_to(world: SimulatedWorld) -> Connection:
+def connection_to(world: SimulatedWorld, faults: WorldFaults) -> Connection:
     """Return the console's connection to the VRM and to power control."""
     serve_power_control(world)
     network = SimpleNamespace(channel=partial(WorldChannel, world))
     connection = connect_to(world, network, LiveClock(0.0, 1.0), "console")
-    connection.faults = WorldFaults(world)
+    connection.faults = faults
     return connection
 
 
-def dispatcher_of(world: SimulatedWorld) -> tuple[RequestDispatcher, FaultRequests]:
+def dispatcher_of(
+    world: SimulatedWorld, service: WorldFaults
+) -> tuple[RequestDispatcher, FaultRequests]:
     """Return what answers the page's orders in ``world``."""
     clock = SimpleNamespace(now=world.loop.time, sleep=asyncio.sleep)
-    faults = FaultRequests(WorldFaults(world), clock, partial(_present, world))
-    return RequestDispatcher(connection_to(world), faults, _party_requests(world)), faults
+    faults = FaultRequests(service, clock, partial(_present, world))
+    return RequestDispatcher(connection_to(world, service), faults, _party_requests(world)), faults
 
 
 def _party_requests(world: SimulatedWorld) -> Any:

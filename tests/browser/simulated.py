@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from datetime import timedelta
 
-from cluster.api.operations.crashes import crash_host
+from cluster.api.operations.faults import crash_host
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.present_gateway import PresentGateway
@@ -19,13 +19,12 @@ from cluster.simulated.time.outer_loop import outer_loop_set_aside
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about, all_sections
 from cluster.tools.console.app import build
-from cluster.tools.console.crashes import CrashTable
-from cluster.tools.console.live import LiveState, in_turn
+from cluster.tools.console.live import LiveState
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
-from tests.browser.orders import connection_to, dispatcher_of
+from tests.browser.orders import WorldFaults, connection_to, dispatcher_of
 from tests.browser.server import Server
 
 
@@ -46,12 +45,11 @@ class LiveDatacenter:
         recorder = Recorder(
             self._vrm, datacenter, sections, self._parties, self._parties.guest_record
         )
-        dispatcher, faults = dispatcher_of(self.world)
+        service = WorldFaults(self.world)
+        dispatcher, faults = dispatcher_of(self.world, service)
         facts = {**about(datacenter, "live"), "orders": True}
-        self._connection = connection_to(self.world)
-        crashes = CrashTable(self._connection, self.world.loop.time)
-        tables = in_turn(faults.read, crashes.read)
-        self.picture = LiveState(facts, recorder, self.world.loop.time, tables)
+        self._connection = connection_to(self.world, service)
+        self.picture = LiveState(facts, recorder, self.world.loop.time, faults.read)
         orders = {"/orders": dispatcher.handle}
         self.server = Server(lambda access: build(self.picture, access, orders=orders))
         self._second = 0

@@ -181,7 +181,7 @@ def test_an_older_record_loses_the_domain_too(page: Page, folder: Path, tmp_path
     older = Path(shutil.copytree(folder, tmp_path / "older"))
     document = json.loads((older / "picture.json").read_text("utf-8"))
     del document["about"]["domain"], document["about"]["ha_off"]
-    (older / "picture.json").write_text(json.dumps(document), "utf-8")
+    (older / "picture.json").write_text(json.dumps(document | {"format": 1}), "utf-8")
     with recorded.served(older) as address:
         page.open(address, "inventory?at=25&filter=web-01")
         assert page.text("td.of-host") == "esx-01"

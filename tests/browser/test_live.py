@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from cluster.runtime.parties import VRM
 from fusion.chaos.faults.kinds import FaultKind
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.simulated import LiveDatacenter
 
-pytestmark = needs_chromium
+pytestmark = [needs_chromium, pytest.mark.sample]
 
 
 def test_the_page_follows_a_failover(page: Page, live: LiveDatacenter) -> None:

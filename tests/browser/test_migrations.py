@@ -30,7 +30,7 @@ def test_a_record_without_results_claims_no_compression(page, run_folder, tmp_pa
     for move in picture["tables"]["moves"].values():
         del move["result"]
         move["rounds"] = [each[:3] for each in move["rounds"]]
-    (older / "picture.json").write_text(json.dumps(picture), "utf-8")
+    (older / "picture.json").write_text(json.dumps(picture | {"format": 1}), "utf-8")
     with recorded.served(older) as url:
         page.open(url, AFTERWARDS)
         page.shows("of downtime.", ".say")

@@ -99,8 +99,9 @@ def test_error_budgets_are_those_of_the_other_views(page: Page, tmp_path: Path) 
     script = """
         const [cases, done] = arguments;
         import("./health.js").then((health) => done(cases.map(([objective, lost, unmeasured, at]) =>
-          health.againstObjective({ about: { service_specs: [{ name: "a", objective }] } },
-            "a", { from: 0, lost, unmeasured }, at))), (error) => done([`${error}`]));
+          health.againstObjective(
+            { about: { service_specs: [{ name: "a", objective, has_objective: true }] } },
+            "a", { lost, unmeasured }, at))), (error) => done([`${error}`]));
     """
     with launched(with_services(tmp_path, 2), for_s=5) as live:
         page.open(live.url)

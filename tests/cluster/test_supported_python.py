@@ -29,7 +29,8 @@ for name in ("ctypes", "ensurepip", "sqlite3", "ssl", "venv"):
 sysconfig.get_config_var = {{"Py_GIL_DISABLED": {free_threaded}}}.get
 sys.implementation.name = {implementation!r}
 sys.version_info = (3, {minor}, 0, {level!r}, 0)
-exec(sys.argv[2])
+if sys.argv[1] == "-c":
+    exec(sys.argv[2])
 """
 USUAL = {
     "makes_venv": True,
@@ -58,6 +59,13 @@ class Machine:
     def install_failing_shim(self, name: str) -> None:
         (self.places[0] / name).write_text("#!/bin/sh\necho 'pyenv: not found' >&2\nexit 127\n")
         (self.places[0] / name).chmod(0o755)
+
+    def install_uv(self, file: Path, python: Path) -> None:
+        """Write a uv that provides ``python``, and notes its arguments."""
+        file.write_text(
+            f'#!/bin/sh\necho "$@" > uv-arguments\nexec "{python}" -m venv --clear .venv\n'
+        )
+        file.chmod(0o755)
 
     def make(self, **variables: str) -> subprocess.CompletedProcess[str]:
         environment = {"PATH": ":".join(map(str, self.places)), **variables}
@@ -157,8 +165,28 @@ def test_an_environment_with_another_version_is_replaced(machine: Machine) -> No
     assert machine.chosen() == supported
 
 
+def test_uv_provides_a_missing_one(machine: Machine) -> None:
+    machine.install("python3", 15)
+    provided = machine.install("elsewhere", 14)
+    machine.install_uv(machine.places[1] / "uv", provided)
+    assert machine.chosen() == provided
+    assert "--python 3.14 .venv" in (machine.folder / "uv-arguments").read_text()
+
+
+def test_pip_installs_a_missing_uv_in_the_clone(machine: Machine) -> None:
+    provided = machine.install("elsewhere", 14)
+    machine.install_uv(machine.folder / "download", provided)
+    pip = machine.folder / "pip"
+    pip.write_text('#!/bin/sh\ncase "$*" in install*uv) /bin/cp download .uv/bin/uv; esac\n')
+    python = machine.places[0] / "python3"
+    python.write_text('#!/bin/sh\n[ "$2" = venv ] && /bin/mkdir -p $4/bin && /bin/cp pip $4/bin\n')
+    pip.chmod(0o755)
+    python.chmod(0o755)
+    assert machine.chosen() == provided
+
+
 def test_the_message_without_any_names_what_was_found(machine: Machine) -> None:
-    assert machine.make().stderr.startswith("Python 3.14 is needed")
+    assert machine.make().stderr.startswith("Python 3.14 is needed, and uv couldn't provide it")
     machine.install("python3", 10)
     without_venv = machine.install("python3.14", 14, lacks="ensurepip")
     made = machine.make()

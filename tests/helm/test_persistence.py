@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
+from subprocess import CompletedProcess
+
 import pytest
 
 from cluster.live.launch.detached.head_loss import note_on_head
@@ -96,5 +99,43 @@ def test_only_folders_of_other_launches_are_removed(tmp_path):
     names = {"0123456789ab", "ba9876543210", "lost+found", "notes"}
     for name in names:
         (tmp_path / name / "lab").mkdir(parents=True)
-    program("launch").remove_other_launches(tmp_path / "0123456789ab")
+    program("launch").take_over_other_launches(tmp_path / "0123456789ab")
     assert {each.name for each in tmp_path.iterdir()} == names - {"ba9876543210"}
+
+
+def test_states_of_other_launches_are_taken_over_and_resumed(tmp_path):
+    own = tmp_path / "0123456789ab"
+    for launch, name in (("ba9876543210", "kept"), ("ba9876543210", "mine"), (own.name, "mine")):
+        (tmp_path / launch / "lab/states" / name).mkdir(parents=True)
+    program("launch").take_over_other_launches(own)
+    names = {each.name for each in (own / "lab/states").iterdir()}
+    assert (names, (own / "resume").exists()) == ({"kept", "mine", "mine-ba9876543210"}, True)
+
+
+@pytest.mark.parametrize(("code", "error"), [(0, None), (2, "error: the disk is full; to upgrade")])
+def test_the_hook_has_the_launcher_of_other_values_save(tmp_path, monkeypatch, code, error):
+    old, new = tmp_path / "ba9876543210", tmp_path / "0123456789ab"
+    (old / "save").mkdir(parents=True)
+    hook, launch = program("save"), program("launch")
+    ended = CompletedProcess([], code, "", "error: the disk is full\n")
+    monkeypatch.setattr(launch.subprocess, "run", lambda *_, **__: ended)
+    monkeypatch.setattr(hook.time, "sleep", lambda _: launch.save(old))
+    hook.save_others(old)  # the same values leave it running
+    assert not (old / "save/answer").exists()
+    with pytest.raises(SystemExit, match=error) if error else nullcontext():
+        hook.save_others(new)
+    assert (old / "resume").exists() == (code == 0)
+
+
+def test_only_a_release_with_a_volume_saves_before_an_upgrade():
+    hook = named(rendered(KEPT), "Pod", f"{RELEASE}-save")
+    assert hook["metadata"]["annotations"]["helm.sh/hook"] == "pre-upgrade,pre-rollback"
+    assert f"{RELEASE}-save" not in [each["metadata"]["name"] for each in rendered({})]
+
+
+def test_an_upgrade_without_a_save_resumes_no_earlier_state(tmp_path):
+    old, own = tmp_path / "ba9876543210", tmp_path / "0123456789ab"
+    for folder in ("lab/states/kept", "save"):
+        (old / folder).mkdir(parents=True)
+    program("launch").take_over_other_launches(own)
+    assert ((own / "lab/states/kept").exists(), (own / "resume").exists()) == (True, False)

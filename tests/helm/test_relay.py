@@ -29,7 +29,7 @@ from tests.support.monitoring.exporters import stopped_afterwards
 relay: Any = program("relay")
 
 
-def exporter(value: float, targets: list[Target] | None = None, **settings: Any) -> Exporter:
+def exporter(value: float, targets: list[Target] | None = None) -> Exporter:
     """A process of a datacenter as the live world serves it; ``targets``: it is the VRM."""
     registry = CollectorRegistry()
     Gauge("fusion_load", 'Load, in "parts" {of} one.', ["host"], registry=registry).labels(
@@ -37,7 +37,7 @@ def exporter(value: float, targets: list[Target] | None = None, **settings: Any)
     ).set(value)
     Counter("fusion_ticks", "Ticks.", registry=registry).inc(value)
     found = None if targets is None else lambda: json.dumps(discovery(targets))
-    return Exporter(settings.pop("address", "127.0.0.1:0"), [registry], found, **settings)
+    return Exporter("127.0.0.1:0", [registry], found)
 
 
 def address(one: Exporter) -> str:
@@ -69,13 +69,13 @@ def samples(page: str, name: str) -> dict[str, float]:
     return {one.labels["process"]: one.value for one in families[name].samples}
 
 
-def test_all_processes_are_on_one_page_with_the_labels_of_a_scrape(files: Tls) -> None:
+def test_all_processes_are_on_one_page_with_the_labels_of_a_scrape() -> None:
     targets: list[Target] = []
     vrm, agent = exporter(1.0, targets), exporter(2.0)
     with stopped_afterwards(vrm, agent):
         targets.append(Target("vrm", "vrm", f"http://{address(vrm)}/metrics"))
         targets.append(Target("agent", "cna-01", f"http://{address(agent)}/metrics"))
-        one = relay.Relay(f"http://{address(vrm)}/discovery", "fusion-lab", files)
+        one = relay.Relay(f"http://{address(vrm)}/discovery", "fusion-lab")
         with served(one, None) as port, urlopen(f"http://127.0.0.1:{port}/metrics") as answer:
             page = answer.read().decode()
     assert samples(page, "up") == {"vrm": 1, "cna-01": 1}
@@ -93,13 +93,13 @@ def test_all_processes_are_on_one_page_with_the_labels_of_a_scrape(files: Tls) -
     assert page.count("# TYPE fusion_ticks_total counter") == 1
 
 
-def test_a_process_that_is_gone_is_down_and_a_vrm_too(files: Tls) -> None:
+def test_a_process_that_is_gone_is_down_and_a_vrm_too() -> None:
     targets: list[Target] = []
     vrm, agent = exporter(1.0, targets), exporter(2.0)
     with stopped_afterwards(vrm):
         targets.append(Target("vrm", "vrm", f"http://{address(vrm)}/metrics"))
         targets.append(Target("agent", "cna-01", f"http://{address(agent)}/metrics"))
-        one = relay.Relay(f"http://{address(vrm)}/discovery", "fusion-lab", files)
+        one = relay.Relay(f"http://{address(vrm)}/discovery", "fusion-lab")
         assert samples(one.page(), "up") == {"vrm": 1, "cna-01": 1}
         agent.close()
         assert samples(one.page(), "up") == {"vrm": 1, "cna-01": 0}
@@ -107,26 +107,12 @@ def test_a_process_that_is_gone_is_down_and_a_vrm_too(files: Tls) -> None:
     assert samples(one.page(), "up") == {"vrm": 0, "cna-01": 0}
 
 
-def test_before_a_launch_there_is_an_empty_page(files: Tls) -> None:
+def test_before_a_launch_there_is_an_empty_page() -> None:
     gone = exporter(1.0)
     url = f"http://{address(gone)}/discovery"
     gone.close()
-    page = relay.Relay(url, "fusion-lab", files).page()
+    page = relay.Relay(url, "fusion-lab").page()
     assert [one.samples for one in text_string_to_metric_families(page)] == [[]]
-
-
-@pytest.mark.parametrize("trusted", [True, False], ids=["ours", "a stranger's"])
-def test_hosts_of_other_nodes_are_scraped_by_mutual_tls(
-    files: Tls, tmp_path: Path, trusted: bool
-) -> None:
-    # The exporter takes TLS for what is not 127.0.0.1, as pods of other nodes are not.
-    theirs = files if trusted else written(tmp_path, release="other")
-    agent = exporter(3.0, address="127.0.0.2:0", tls=theirs)
-    document = json.dumps(discovery([Target("agent", "a", f"https://{address(agent)}/metrics")]))
-    (target,) = relay.targets_of(document, "fusion-lab")
-    with stopped_afterwards(agent):
-        text = relay.Relay("http://127.0.0.1:1/", "fusion-lab", files)._fetch(target)
-    assert ("fusion_load" in text) if trusted else (text is None)
 
 
 def made_by_hand(folder: Path) -> Tls:
@@ -150,15 +136,16 @@ def made_by_hand(folder: Path) -> Tls:
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="no openssl on this machine")
 def test_an_authority_that_grpc_takes_will_do(tmp_path: Path) -> None:
     theirs = made_by_hand(tmp_path)
-    agent = exporter(3.0, address="127.0.0.2:0", tls=theirs)
-    gone = relay.Relay("http://127.0.0.1:1/discovery", "fusion-lab", theirs)
-    with stopped_afterwards(agent), served(gone, theirs) as port:
-        for place, shown in ((address(agent), "fusion_load"), (f"127.0.0.1:{port}", "TYPE up")):
-            assert shown in (gone._fetch(relay.Target(f"https://{place}/metrics", "")) or "")
+    context = ssl.create_default_context(cafile=theirs.ca)
+    context.check_hostname = False
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    context.load_cert_chain(theirs.certificate, theirs.key)
+    with served(relay.Relay("http://127.0.0.1:1/discovery", "fusion-lab"), theirs) as port:
+        assert "# TYPE up gauge" in ask(port, context)
 
 
 def test_with_an_operator_only_those_with_certificates_may_scrape(files: Tls) -> None:
-    gone = relay.Relay("http://127.0.0.1:1/discovery", "fusion-lab", files)
+    gone = relay.Relay("http://127.0.0.1:1/discovery", "fusion-lab")
     context = ssl.create_default_context(cafile=files.ca)
     context.check_hostname = False
     with served(gone, files) as port:
@@ -175,7 +162,3 @@ def ask(port: int, context: ssl.SSLContext) -> str:
         return connection.getresponse().read().decode()
     finally:
         connection.close()
-
-
-def test_certificates_name_the_datacenter_rather_than_machines() -> None:
-    assert relay.COMMON_NAME == COMMON_NAME

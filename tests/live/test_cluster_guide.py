@@ -13,7 +13,7 @@ from tests.support.launches.machines import PYTHON, ROOT, machines
 from tests.support.launches.spread import assert_nothing_remains
 from tests.support.ray_heads import BOOTSTRAP_FILE
 
-pytestmark = [pytest.mark.live, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.live, pytest.mark.timeout(900), pytest.mark.real_defaults]
 
 
 def blocks() -> list[str]:

@@ -12,7 +12,7 @@ from tests.browser import browser
 from tests.browser.browser import Page, needs_chromium
 from tests.support.launches.live_launch import Launched, brought_up, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.both_worlds, needs_chromium]
+pytestmark = [pytest.mark.live, pytest.mark.gate, pytest.mark.both_worlds, needs_chromium]
 
 FILE = """
 datacenter: seen

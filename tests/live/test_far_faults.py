@@ -189,6 +189,13 @@ def test_a_hung_host_ends_when_it_loses_its_power(healthy):
     becomes(lambda: told(head, "host", "show", host).get("state"), "normal", PATIENCE_S)
 
 
+def test_powering_a_crashed_host_on_ends_its_fault(healthy):
+    head, host = healthy[0], host_on(healthy[2])
+    done(head, "host", "crash", host)
+    done(head, "host", "on", host)
+    becomes(lambda: told(healthy[2], "chaos", "status"), {"faults": []}, PATIENCE_S)
+
+
 def test_any_machine_collects_and_repeats_all(healthy):
     typing = healthy[1]
     done(healthy[2], "chaos", "inject", "slow_host", host_on(healthy[0]), "--percent=1", "--for=1s")

@@ -20,7 +20,7 @@ from fusion.vms.states import VmState
 from tests.released.interfaces import DATA, metrics
 from tests.support.launches.live_launch import Launched, becomes, brought_up, eventually
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.gate]
 
 ROOT = Path(__file__).parents[2]
 PLANTED = Path(__file__).parent / "planted"

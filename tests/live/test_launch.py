@@ -34,7 +34,7 @@ from tests.support.launches.live_launch import (
     power,
 )
 
-pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
+pytestmark = [pytest.mark.live, pytest.mark.gate, pytest.mark.both_worlds]
 
 
 @pytest.fixture(scope="module")

@@ -15,7 +15,7 @@ from cluster.simulated.runs.availability import bound_s
 from fusion.vms.guest.client_log import RequestOutcome
 from tests.support.launches.live_launch import Launched, becomes, brought_up, eventually
 
-pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
+pytestmark = [pytest.mark.live, pytest.mark.gate, pytest.mark.both_worlds]
 
 #: Time that a client may wait in addition to the pause: one interval, and calls on a busy machine.
 BESIDE_DOWNTIME_S = 0.05

@@ -84,6 +84,7 @@ def state_of_host(up: Launched) -> str:
     return str(host["state"])
 
 
+@pytest.mark.gate
 def test_a_wrong_rule_is_an_outage_until_it_is_corrected(up: Launched) -> None:
     group = ("net", "security-group", "set", "web", "--rule")
     before = failed(up)
@@ -122,6 +123,7 @@ def test_a_wrong_firewall_rule_isolates_a_host_until_it_is_rebooted(up: Launched
     eventually("its VM answers", lambda: counts(up)[0] > answered + 3)
 
 
+@pytest.mark.gate
 def test_a_mistake_at_a_port_begins_and_ends_with_its_fault(up: Launched) -> None:
     _, failed = counts(up)
     fault = up.told("chaos", "inject", "wrong_vlan", "web-1", "--vlan", "20")
@@ -143,6 +145,7 @@ def test_a_mistake_that_ends_while_the_vrm_is_down_ends_once_it_is_up(up: Launch
     eventually("requests pass again", lambda: counts(up)[0] > answered + 3)
 
 
+@pytest.mark.gate
 def test_a_closed_port_is_an_outage_of_one_vm(up: Launched) -> None:
     before = failed(up)
     up.told("net", "port", "down", "web-1")

@@ -14,7 +14,7 @@ from cluster.live.actors.power import LivePower
 from cluster.live.network.network import LiveNetwork
 from tests.support.launches.live_launch import Launched, becomes, brought_up, datacenter_file, power
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.sample]
 
 
 @pytest.fixture(scope="module")

@@ -20,10 +20,10 @@ from cluster.live.policies import decider, process
 from cluster.live.policies.policies import LivePolicies, _setups, check
 from cluster.system.processes import listed
 from fusion.errors import FusionError, InvalidInput
-from fusion.policy.balancing.settings import Automation, BalancingSettings
 from fusion.policy.balancing.state import Plan
 from fusion.policy.launch import empty
 from fusion.policy.placement import Decision, PlacementRequest
+from fusion.settings.balancing import Automation, BalancingSettings
 from fusion.spec import Datacenter
 from tests.support.launches.live_launch import eventually
 from tests.support.placement.balancing_states import Host, Scene, Vm

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 from tests.support.launches.live_launch import Launched, brought_up, eventually
 from tests.support.networks.tshark import TSHARK, read_valid
 

@@ -176,6 +176,21 @@ def test_a_crashed_host_has_no_process_until_it_is_switched_on(up: Launched) -> 
     assert "cna-02: normal" in on.stdout
     assert up.hosts()["cna-02"].incarnation == 2
     assert up.hosts()["cna-02"].pid == up.pid_of("cna-02")
+    assert up.told("chaos", "status") == {"faults": []}
+
+
+@pytest.mark.parametrize("is_fault", [True, False], ids=["host crash", "kill"])
+def test_healing_brings_a_crashed_host_back(up: Launched, is_fault: bool) -> None:
+    if is_fault:
+        assert up.fusion("host", "crash", "cna-02").returncode == 0
+    else:
+        os.kill(up.pid_of("cna-02"), signal.SIGKILL)
+    eventually("the VRM misses it", lambda: up.host_states()[1] in {"disconnected", "faulty"})
+    status = up.told("chaos", "status")
+    assert (len(status["faults"]), status["crashed_hosts"]) == (is_fault, [{"name": "cna-02"}])
+    assert up.told("chaos", "heal")["crashed_hosts"] == [{"name": "cna-02", "failure": ""}]
+    becomes(up.host_states, ["normal"] * 3)
+    assert up.told("chaos", "status") == {"faults": []}
 
 
 def test_a_killed_host_is_switched_on_again(up: Launched) -> None:

@@ -82,6 +82,38 @@ def test_it_is_kept_through_every_kind_of_end(told: Told, tmp_path: Path) -> Non
     assert states(told) == {"web-01": "stopped", "web-02": "running", "web-03": "stopped"}
 
 
+HOLD = """
+import asyncio
+from cluster.live.run.run_state import find
+from cluster.live.time_control import TimeControl
+
+async def hold():
+    async with TimeControl(find()).held():
+        print(flush=True)
+        await asyncio.Event().wait()
+
+asyncio.run(hold())
+"""
+
+
+def test_the_hold_of_a_killed_command_ends(told: Told, tmp_path: Path) -> None:
+    told(f"{UP} {datacenter_file(tmp_path, 'shop')}")
+    with subprocess.Popen([sys.executable, "-c", HOLD], stdout=subprocess.PIPE) as command:
+        command.stdout.readline()
+        told("state save beside")
+        assert told("time")["paused"]
+        command.kill()
+    becomes(lambda: told("time")["paused"], False)
+
+
+def test_a_fresh_launch_leaves_the_kept_state_whole(told: Told, tmp_path: Path) -> None:
+    file = datacenter_file(tmp_path, "shop")
+    for resume, expected in (("", 1), ("--resume", 1), ("", 2)):
+        told(f"{UP} {file} {resume}")
+        told("down --keep")
+        assert len(told("state list")["states"]) == expected
+
+
 def test_time_advances_until_ctrl_c_and_alarms_are_sent(told: Told, tmp_path: Path) -> None:
     with web_server() as receiver:
         file = datacenter_file(tmp_path, "shop", f"alarms: {{webhooks: ['{receiver.url}']}}")

@@ -235,4 +235,4 @@ def test_standbys_have_no_findings_and_the_active_nodes_are_collected(tmp_path: 
         assert "Nothing is missing" in collector.read("missing.md")
         assert not collector.lacks({"Restarts": "vrm.switchover"})
         crash = partial(up.fusion, "host", "crash", "cna-02")
-        assert collector.names(crash, {"Faults": "an operator cut power to cna-02"})
+        assert collector.names(crash, {"Faults": "host_crash on cna-02"})

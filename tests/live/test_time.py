@@ -56,6 +56,21 @@ def without_complaints(up):
     assert kinds(up, ("warning", "error")) == before
 
 
+@pytest.mark.gate
+@pytest.mark.processes
+@pytest.mark.timeout(360)
+def test_a_speed_that_no_machine_reaches_invents_no_outage(tmp_path):
+    services = "services: [{name: shop, needs: [{all: [web, safe]}]}]\n"
+    (file := tmp_path / "busy.yaml").write_text(FILE.partition("clients:")[0] + services, "utf-8")
+    with brought_up(tmp_path, str(file)) as busy:
+        becomes(lambda: busy.told("service", "list")["services"][0]["state"], "up")
+        clock = clock_of(busy.state)
+        until_s = clock.now() + 30.0
+        busy.told("time", "speed", "1000")
+        becomes(lambda: clock.now() > until_s, True, within_s=240.0)  # a busy machine holds time
+        assert busy.told("service", "list")["services"][0]["lost_s"] == 0
+
+
 def test_a_stall_of_all_processes_during_a_migration_is_no_failure(up):
     state, clock = up.state, clock_of(up.state)
     pids = [state.launcher.pid, *(each.pid for each in state.processes)]

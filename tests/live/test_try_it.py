@@ -16,6 +16,8 @@ from tests.support.manual.installed_wheel import ROOT
 from tests.support.manual.page_reader import Reader
 from tests.support.manual.page_steps import Command, steps_of
 
+pytestmark = pytest.mark.real_defaults
+
 #: The page on the model describes no capability, so there is nothing to try.
 PAGES = sorted({file.stem for file in (ROOT / "docs" / "features").glob("*.md")} - {"model"})
 
@@ -43,11 +45,12 @@ def follow(steps, folder):
 
 
 def cases():
-    """Yield each page in one process, and at night as written if it launches a datacenter."""
+    """Yield each page in one process, and as written if it launches a datacenter."""
     for page in PAGES:
         yield pytest.param(page, False, id=f"{page}-simulated")
         if "fusion up" in pages.read(f"{page}#try-it"):
-            yield pytest.param(page, True, id=f"{page}-live", marks=pytest.mark.nightly)
+            marks = pytest.mark.gate if page == "fault-tolerance" else pytest.mark.nightly
+            yield pytest.param(page, True, id=f"{page}-live", marks=marks)
 
 
 @pytest.mark.live

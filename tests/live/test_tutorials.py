@@ -17,11 +17,15 @@ from tests.support.manual.page_steps import Command, Step, steps_of
 from tests.support.monitoring.observe_command import path_with_grafana
 from tests.support.programs.program_experiments import need_namespaces
 
+pytestmark = pytest.mark.real_defaults
+
 #: The commands that this test cannot run, with the reasons. It runs all others.
 NOT_RUN = {
     "make demo": "it installs from an index; .ci/run runs it",
     "source .venv/bin/activate": "the environment of the wheel is active instead",
-    "pip install git+URL": "it installs from an index; the wheel is installed without one",
+    "uv tool install --python 3.14 git+URL": "it installs from an index; the wheel needs none",
+    "uv venv --python 3.14": "the environment of the wheel is active instead",
+    "uv pip install git+URL": "it installs from an index; the wheel needs none",
     "curl -s 127.0.0.1:17001/metrics": "other tests may have that port; tests/systems reads it",
     "sudo apt-get install prometheus grafana": "it changes the system; Grafana has a stand-in",
 }

@@ -10,12 +10,12 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Iterator
-from importlib import metadata
 
 from google.protobuf import descriptor_pool
 
 from cluster.roles.resume.catalog import STEPS
 from cluster.rpc.networks import KINDS
+from cluster.runtime.version import VERSION
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.world.saved_states import WorldState
 from cluster.tools.support.collection.included import TABLES
@@ -55,9 +55,7 @@ def record() -> None:
     """Write the released lines, and a state whose name changes with them."""
     text = "".join(f"{line}\n" for line in sorted(set(stores())))
     STORES.write_text(text, encoding="utf-8")
-    name = (
-        f"{metadata.version('fusion-datacenter')}-{hashlib.sha256(text.encode()).hexdigest()[:8]}"
-    )
+    name = f"{VERSION}-{hashlib.sha256(text.encode()).hexdigest()[:8]}"
     with silence(), operated(varied_datacenter(storage={"standby": True})) as there:
         WorldState.of(there.world).write(STATES / name)
 

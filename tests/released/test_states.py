@@ -18,7 +18,8 @@ from cluster.runtime.stores import opening
 from cluster.simulated.world.saved_states import WorldState
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from fusion.storage.pool_spec import SavedCopies
-from tests.released.interfaces import DATA, ROOT
+from tests.released.interfaces import DATA
+from tests.released.manual import ROOT
 from tests.released.states import STATES, STORES, stored_messages, stores
 from tests.support.storage.pools import losses
 from tests.support.worlds.resume_trial import complaints, resumed, verified_clients

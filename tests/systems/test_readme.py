@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.manual.page_steps import Command, Edit, Program, steps_of
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.sample]
 
 README = (Path(__file__).parents[2] / "README.md").read_text(encoding="utf-8")
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from contextlib import suppress
 from enum import StrEnum
 
 from cluster.api import values
@@ -17,6 +18,7 @@ from cluster.api.handles.vms import Vm
 from cluster.api.operations import alarms as operations
 from cluster.api.operations.alarm_forwarding import receivers_of
 from cluster.api.operations.rows import Row
+from fusion.errors import NotFound
 
 __all__ = ["Alarm", "AlarmLevel", "AlarmThreshold", "Alarms"]
 
@@ -94,6 +96,17 @@ class Alarms(Collection[Alarm]):
 
     async def _read(self, connection: Connection) -> list[Row]:
         return list((await operations.list_alarms(connection))["alarms"])
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return list((await operations.list_alarms(connection, name=name, last=1))["alarms"])
+
+    def _has(self, handle: Handle) -> bool:
+        with suppress(NotFound):
+            return handle._row()["cleared_s"] is None
+        return False
+
+    def __len__(self) -> int:
+        return int(self._driver.read(lambda it: operations.list_alarms(it, last=1))["total"])
 
     def __getitem__(self, name: int | str | Alarm) -> Alarm:
         if isinstance(name, str | Handle):

@@ -103,7 +103,7 @@ class GuestCluster(Handle):
     members: Records[GuestClusterMember]
 
     async def _read(self, connection: Connection) -> Row:
-        rows = [row for row in await list_guest_clusters(connection) if row["name"] == self._key]
+        rows = await list_guest_clusters(connection, self._key)
         return only(rows, "guest cluster", self._name)
 
     def switch(self, to: Vm | str | None = None) -> Self:
@@ -117,9 +117,13 @@ class GuestClusters(Collection[GuestCluster]):
     """A datacenter's guest clusters, by name."""
 
     _handle, _noun = GuestCluster, "guest cluster"
+    _counted = "guest_cluster"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await list_guest_clusters(connection)
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await list_guest_clusters(connection, name)
 
 
 class WithAvailability(Driven):

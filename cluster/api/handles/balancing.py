@@ -14,7 +14,7 @@ from cluster.api.handles.records import Record, Records
 from cluster.api.operations import balancing as operations
 from cluster.api.values import Duration
 from fusion.hosts.states import HostState
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
 
 __all__ = [
     "Automation",

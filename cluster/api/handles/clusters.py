@@ -120,9 +120,13 @@ class Clusters(Collection[Cluster]):
     """A datacenter's clusters, by name."""
 
     _handle, _noun = Cluster, "cluster"
+    _counted = "cluster"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [cluster_row(each) for each in await connection.clusters()]
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return [cluster_row(each) for each in await connection.clusters([name])]
 
 
 class WithClusters(Driven):

@@ -107,6 +107,9 @@ class Datastores(Collection[Datastore]):
     async def _read(self, connection: Connection) -> list[Row]:
         return await operations.list_datastores(connection)
 
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return [await operations.find_datastore(connection, name)]
+
     def _hosts_in(self, rows: Sequence[Row]) -> list[str]:
         return [host for row in rows for host in row["hosts"]]
 

@@ -67,7 +67,8 @@ class Events(Driven):
     @overload
     def __getitem__(self, place: slice) -> Records[Event]: ...
     def __getitem__(self, place: int | slice) -> Event | Records[Event]:
-        events = self._read()
+        from_end = -place if isinstance(place, int) and -MOST_32 <= place < 0 else 0
+        events = self._read(last=from_end)
         if isinstance(place, slice):
             return Records(events[place])
         return events[values.whole(place, "place", -len(events), len(events) - 1)]

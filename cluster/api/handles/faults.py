@@ -90,15 +90,16 @@ class Fault(Handle):
         self._last = row
 
     async def _read(self, connection: Connection) -> Row:
-        found = (row for row in await faults.active_faults(connection) if row["id"] == self._key)
+        found = iter(await faults.active_faults(connection, self._key))
         self._last = next(found, {**self._last, "acting": False, "owner_pid": None})
         return self._last
 
     @property
     def healed(self) -> bool:
         """Whether it is healed. An instantaneous fault, such as ``reboot``, heals immediately."""
-        active = self._driver.read(lambda it: it.faults.under_way(examined=False))
-        healed = all(each.name != self._key for each in active)
+        healed = not self._driver.read(
+            lambda it: it.faults.under_way(examined=False, only=self._key)
+        )
         self._driver.note_read(f"{self._name}.healed", healed)
         return healed
 
@@ -135,8 +136,11 @@ class Faults(Collection[Fault]):
     async def _read(self, connection: Connection) -> list[Row]:
         return await faults.active_faults(connection)
 
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await faults.active_faults(connection, name)
+
     def heal(self) -> None:
-        """Heal all faults, and power on the hosts that ``Host.crash`` stopped.
+        """Heal all faults, including those of ``Host.crash``.
 
         If one can't be healed, the rest are still healed before the error is raised.
         """

@@ -11,10 +11,10 @@ from cluster.api.connection import Connection
 from cluster.api.handles.records import Fields, Json, Records
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.driver import Driver
-from fusion.base.host_names import AmbiguousHostError, HostNames
+from fusion.base.host_names import HostNames
 from fusion.base.names import closest
 from fusion.base.valid_names import composed
-from fusion.errors import NotFound
+from fusion.errors import InvalidInput, NotFound
 
 __all__ = ["Collection", "Handle"]
 
@@ -81,10 +81,19 @@ class Collection[H: Handle](Driven):
     _handle: type[H]
     #: The kind in messages, such as ``VM``.
     _noun: ClassVar[str]
+    #: The kind for ``Connection.count``, if the VRM can count these.
+    _counted: ClassVar[str] = ""
 
     async def _read(self, connection: Connection) -> list[Row]:
         """Return the rows of all."""
         raise NotImplementedError
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        """Return rows that include that of ``name``, if it exists. It may raise ``NotFound``.
+
+        A collection that grows with the estate must not read all rows for this.
+        """
+        return await self._read(connection)
 
     def _hosts_in(self, rows: Sequence[Row]) -> Iterable[str]:
         """Return the hosts whose domain can be left out of the names in ``rows``."""
@@ -96,13 +105,24 @@ class Collection[H: Handle](Driven):
     def _name_in(self, row: Row) -> str:
         return str(row.get("name") or row[self._handle._identity])
 
+    def _row_in(self, rows: Sequence[Row], name: str) -> Row | None:
+        forms = (name, self._names(rows).full_name(composed(name)))
+        key = self._handle._identity
+        return next((row for row in rows if row.get("name") in forms or row[key] in forms), None)
+
+    async def _known(self, connection: Connection, name: str) -> Row | None:
+        """Return the row of ``name``, if exactly one object has that name or ID."""
+        with suppress(NotFound, InvalidInput):
+            return self._row_in(await self._read_named(connection, composed(name)), name)
+        return None
+
     async def _find(self, connection: Connection, name: str) -> Row:
         """Return the row of ``name``. Raises ``NotFound``."""
-        rows = await self._read(connection)
-        forms = (name, self._names(rows).full_name(composed(name)))
-        for row in rows:
-            if row.get("name") in forms or row[self._handle._identity] in forms:
-                return row
+        if row := await self._known(connection, name):
+            return row
+        rows = await self._read(connection)  # to explain the error
+        if row := self._row_in(rows, name):
+            return row
         close = closest(name, map(self._name_in, rows))
         hint = f"; did you mean {close}?" if close else ""
         raise NotFound(f"there is no {self._noun} {name!r}{hint}")
@@ -123,13 +143,24 @@ class Collection[H: Handle](Driven):
         return (self._handle(self._driver, row) for row in self._driver.read(self._read))
 
     def __len__(self) -> int:
+        if self._counted:
+            return self._driver.read(lambda it: it.count(self._counted))
         return len(self._driver.read(self._read))
 
     def __contains__(self, wanted: object) -> bool:
-        if isinstance(wanted, str):
-            with suppress(AmbiguousHostError):
-                wanted = self._names(self._driver.read(self._read)).full_name(wanted)
-        return any(each == wanted for each in self)
+        if isinstance(wanted, Handle):
+            is_own = type(wanted) is self._handle and wanted._driver is self._driver
+            return is_own and self._has(wanted)
+        with suppress(InvalidInput):
+            name = values.text(wanted, self._noun)
+            if name and self._counted:
+                return self._driver.read(lambda it: it.count(self._counted, composed(name))) > 0
+            return self._driver.read(lambda it: self._known(it, name)) is not None
+        return False
+
+    def _has(self, handle: Handle) -> bool:
+        """Return whether a handle of this kind and datacenter is in the collection."""
+        return handle._key in self
 
     def matching(self, pattern: str) -> Records[H]:
         """Return the objects whose names match a pattern such as ``web-*``."""

@@ -19,9 +19,8 @@ from cluster.api.handles.tasks import Task, submitted
 from cluster.api.operations import host_resources, rolling
 from cluster.api.operations import hosts as operations
 from cluster.api.operations.black_boxes import black_box
-from cluster.api.operations.crashes import crash_host
 from cluster.api.operations.fault_tolerance import pairs_of_host
-from cluster.api.operations.faults import explain_escape
+from cluster.api.operations.faults import crash_host, explain_escape
 from cluster.api.operations.host_gpus import list_gpus
 from cluster.api.operations.host_votes import explain_votes
 from cluster.api.operations.hosts import host_details, host_row
@@ -241,7 +240,7 @@ class Host(HostFields, Handle):
         )
 
     def crash(self) -> None:
-        """Cut its power without notifying the VRM. ``on`` or ``Faults.heal`` brings it back."""
+        """Inject the fault ``host_crash``. ``on`` or ``Faults.heal`` brings the host back."""
         self._driver.do(lambda it: crash_host(it, self._key))
 
     def enter_maintenance(
@@ -279,9 +278,13 @@ class Hosts(Collection[Host]):
     """A datacenter's hosts, by name."""
 
     _handle, _noun = Host, "host"
+    _counted = "host"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [host_row(host) for host in await connection.hosts()]
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return [host_row(host) for host in await connection.hosts([name])]
 
     def _hosts_in(self, rows: Sequence[Row]) -> list[str]:
         return [row["name"] for row in rows]

@@ -15,7 +15,7 @@ from cluster.api.handles.vm_life_cycle import VmHandle
 from cluster.api.operations import migrations as operations
 from cluster.api.operations.arguments import several
 from cluster.api.values import Duration
-from fusion.migration.settings import Compression, NoConvergence
+from fusion.settings.migration import Compression, NoConvergence
 
 __all__ = [
     "Compression",

@@ -45,8 +45,7 @@ class Switch(Handle):
     bonding: str
 
     async def _read(self, connection: Connection) -> Row:
-        rows = await _rows(connection, "switches", self._key)
-        return only([row for row in rows if row["name"] == self._key], "switch", self._name)
+        return only(await _rows(connection, "switches", self._key), "switch", self._name)
 
     def set(
         self,
@@ -107,8 +106,7 @@ class Subnet(Handle):
     free_addresses: int
 
     async def _read(self, connection: Connection) -> Row:
-        rows = await _rows(connection, "subnets", self._key)
-        return only([row for row in rows if row["name"] == self._key], "subnet", self._name)
+        return only(await _rows(connection, "subnets", self._key), "subnet", self._name)
 
     def set(
         self,
@@ -140,9 +138,13 @@ class Subnets(Collection[Subnet]):
     """A datacenter's subnets, by name."""
 
     _handle, _noun = Subnet, "subnet"
+    _counted = "subnet"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await _rows(connection, "subnets")
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await _rows(connection, "subnets", name)
 
     def add(
         self,
@@ -191,8 +193,7 @@ class PortGroup(Handle):
     peak_bps: float | None
 
     async def _read(self, connection: Connection) -> Row:
-        rows = await _rows(connection, "port_groups", self._key)
-        return only([row for row in rows if row["name"] == self._key], "port group", self._name)
+        return only(await _rows(connection, "port_groups", self._key), "port group", self._name)
 
     def set(
         self,
@@ -216,9 +217,13 @@ class PortGroups(Collection[PortGroup]):
     """A datacenter's port groups, by name."""
 
     _handle, _noun = PortGroup, "port group"
+    _counted = "port_group"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await _rows(connection, "port_groups")
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await _rows(connection, "port_groups", name)
 
     def add(
         self,
@@ -245,8 +250,9 @@ class SecurityGroup(Handle):
     rules: list[str]
 
     async def _read(self, connection: Connection) -> Row:
-        rows = await _rows(connection, "security_groups", self._key)
-        return only([row for row in rows if row["name"] == self._key], "security group", self._name)
+        return only(
+            await _rows(connection, "security_groups", self._key), "security group", self._name
+        )
 
     def set(self, rule: str | Iterable[str]) -> None:
         """Replace all its rules."""
@@ -263,9 +269,13 @@ class SecurityGroups(Collection[SecurityGroup]):
     """A datacenter's security groups, by name."""
 
     _handle, _noun = SecurityGroup, "security group"
+    _counted = "security_group"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await _rows(connection, "security_groups")
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await _rows(connection, "security_groups", name)
 
     def add(self, name: str, rule: str | Iterable[str] = ()) -> SecurityGroup:
         """Add a security group with rules such as ``"allow tcp 80 from 10.0.0.0/8"``."""

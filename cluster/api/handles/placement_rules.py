@@ -15,7 +15,7 @@ from cluster.api.operations import placement_rules as operations
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.driver import Driver
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import Across, RuleKind, Strength
+from fusion.settings.balancing import Across, RuleKind, Strength
 
 __all__ = ["Across", "Rule", "RuleKind", "Rules", "Strength"]
 
@@ -40,8 +40,7 @@ class Rule(Handle):
         self._key = f"{self._cluster}/{self._name}"
 
     async def _read(self, connection: Connection) -> Row:
-        rules = await operations.list_rules(connection, self._cluster)
-        found = [each for each in rules if each.name == self._name]
+        found = await operations.list_rules(connection, self._cluster, self._name)
         return operations.rule_row(only(found, "rule", self._name))
 
     def enable(self) -> None:
@@ -63,13 +62,14 @@ class Rules(Collection[Rule]):
     """The rules of all clusters, by name. Use ``"CLUSTER/NAME"`` if a name is ambiguous."""
 
     _handle, _noun = Rule, "rule"
+    _counted = "rule"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [operations.rule_row(each) for each in await operations.list_rules(connection)]
 
     async def _find(self, connection: Connection, name: str) -> Row:
-        rows = await self._read(connection)
-        found = [row for row in rows if name in (row["name"], f"{row['cluster']}/{row['name']}")]
+        rules = await operations.list_rules(connection, only=name) if name else []
+        found = [operations.rule_row(each) for each in rules]
         if len(found) > 1:
             keys = " or ".join(f"{row['cluster']}/{name}" for row in found)
             raise InvalidInput(f"several clusters have a rule named {name}; use {keys}")

@@ -97,6 +97,7 @@ class Ports(Collection[Port]):
     """The ports of all VMs, by port name, or by VM name if the VM has only one port."""
 
     _handle, _noun = Port, "port"
+    _counted = "port"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await networks.list_ports(connection)
@@ -124,8 +125,7 @@ class Mirror(Handle):
     problem: str | None
 
     async def _read(self, connection: Connection) -> Row:
-        rows = [row for row in await mirrors.list_mirrors(connection) if row["name"] == self._key]
-        return only(rows, "mirror", self._name)
+        return only(await mirrors.list_mirrors(connection, self._key), "mirror", self._name)
 
     def remove(self) -> None:
         """Remove the mirror."""
@@ -136,9 +136,13 @@ class Mirrors(Collection[Mirror]):
     """A datacenter's port mirrors, by name."""
 
     _handle, _noun = Mirror, "mirror"
+    _counted = "mirror"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await mirrors.list_mirrors(connection)
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await mirrors.list_mirrors(connection, name)
 
     def add(
         self,

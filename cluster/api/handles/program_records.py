@@ -5,7 +5,7 @@ from __future__ import annotations
 from enum import StrEnum
 
 from cluster.api.handles.records import Fields, Record
-from fusion.programs.spec import Restart
+from fusion.settings.programs import Restart
 
 __all__ = [
     "CommandResult",

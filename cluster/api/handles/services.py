@@ -107,9 +107,13 @@ class Services(Collection[Service]):
     """A datacenter's services, by name."""
 
     _handle, _noun = Service, "service"
+    _counted = "service"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await list_services(connection)
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await list_services(connection, only=name)
 
 
 class ClientFields(Fields):
@@ -168,6 +172,9 @@ class Clients(Collection[Client]):
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await list_clients(connection)
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await list_clients(connection, only=name)
 
     def verify(self) -> Records[VerifiedClient]:
         """Read every client's ledger, and count the acknowledged entries that were lost."""

@@ -135,6 +135,7 @@ class Tasks(Collection[Task]):
     """The tasks that the VRM has retained, by ID, oldest first."""
 
     _handle, _noun = Task, "task"
+    _counted = "task"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [task_row(task) for task in await connection.tasks()]

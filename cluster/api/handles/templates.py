@@ -119,9 +119,13 @@ class Templates(Collection[Template]):
     """A datacenter's templates, by name, oldest first."""
 
     _handle, _noun = Template, "template"
+    _counted = "template"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await operations.list_templates(connection)
+
+    async def _read_named(self, connection: Connection, name: str) -> list[Row]:
+        return await operations.list_templates(connection, name)
 
     @overload
     def create(

@@ -20,6 +20,7 @@ from cluster.api.operations.time_status import skipped_row, time_row
 from cluster.api.values import Duration
 from cluster.api.worlds.driver import Driver
 from fusion.base.time_status import TimeStatus, check_new_speed
+from fusion.errors import InvalidInput
 
 if TYPE_CHECKING:
     from cluster.api.served.pacer import Pacer
@@ -40,22 +41,31 @@ class SkippedTime(Record):
     """The quiet time, with only routine messages, that was skipped while time advanced."""
 
     skipped_s: float
-    #: The remaining time by cause, longest first; empty without ``skip_quiet``.
+    #: The remaining time by cause, longest first; empty in an exact run.
     not_skipped: Records[Obstacle]
+    #: The part of ``skipped_s`` in which changing loads were only sampled.
+    sampled_s: float
 
 
 def pass_time(
     driver: Driver,
     duration: Duration,
-    skip_quiet: bool,
     run_without_skipping: Callable[[float], None],
+    *,
+    exact: bool | None,
+    skip_quiet: bool | None,
 ) -> SkippedTime:
     """Check the caller's arguments, let ``duration`` pass, and return what was skipped."""
     duration_s = values.duration(duration, "duration")
-    if values.switch(skip_quiet, "skip_quiet"):
+    is_exact = driver.is_exact if exact is None else values.switch(exact, "exact")
+    if skip_quiet is None:
+        skip_quiet = driver.can_skip and not is_exact
+    elif values.switch(skip_quiet, "skip_quiet") == exact:
+        raise InvalidInput("exact and skip_quiet contradict each other; pass only one of them")
+    if skip_quiet:
         return SkippedTime(skipped_row(driver.run_skipping(duration_s)))
     run_without_skipping(duration_s)
-    return SkippedTime({"skipped_s": 0.0, "not_skipped": []})
+    return SkippedTime({"skipped_s": 0.0, "not_skipped": [], "sampled_s": 0.0})
 
 
 class TimeFields(Fields):
@@ -113,9 +123,14 @@ class Time(Driven, TimeFields):
         check_new_speed(wanted)
         self._change(lambda pacer: pacer.set_speed(wanted), lambda remote: remote.set_speed(wanted))
 
-    def advance(self, duration: Duration, *, skip_quiet: bool = False) -> SkippedTime:
-        """Advance time by ``duration`` as fast as possible, even while paused. Simulations only."""
-        return pass_time(self._driver, duration, skip_quiet, self._advance)
+    def advance(
+        self, duration: Duration, *, exact: bool | None = None, skip_quiet: bool | None = None
+    ) -> SkippedTime:
+        """Advance time by ``duration`` as fast as possible, even while paused. Simulations only.
+
+        It skips quiet time as ``Datacenter.run`` does.
+        """
+        return pass_time(self._driver, duration, self._advance, exact=exact, skip_quiet=skip_quiet)
 
     def _advance(self, duration_s: float) -> None:
         self._change(

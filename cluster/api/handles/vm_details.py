@@ -6,12 +6,12 @@ from cluster.api.handles.ft_records import FtPair
 from cluster.api.handles.program_records import ProgramSummary
 from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.operations.vm_settings import SchedulingClass
-from fusion.hosts.devices.cards import VnicKind
-from fusion.hosts.devices.disks import DiskDevice
-from fusion.policy.hibernation_plan import WakeOnRequest
+from fusion.settings.disk_devices import DiskDevice
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.hibernation import WakeOnRequest
+from fusion.settings.hot_plug import GuestSystem
+from fusion.settings.vnics import VnicKind
 from fusion.spec import RestartPriority
-from fusion.vms.guest_faults.faults import GuestFaultResponse
-from fusion.vms.hot_plug.spec import GuestSystem
 from fusion.vms.states import VmState
 
 __all__ = [

@@ -84,6 +84,9 @@ class Snapshots(Collection[Snapshot]):
     def __iter__(self) -> Iterator[Snapshot]:
         return (Snapshot(self._driver, row, self._vm) for row in self._driver.read(self._read))
 
+    def _has(self, handle: Handle) -> bool:
+        return any(each == handle for each in self)
+
     def __repr__(self) -> str:
         return f"<Snapshots of {self._vm}>"
 

@@ -173,6 +173,7 @@ class Vms(Collection[Vm]):
     """A datacenter's VMs, by name or ID."""
 
     _handle, _noun = Vm, "VM"
+    _counted = "vm"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [vm_row(vm) for vm in await connection.vms()]
@@ -208,8 +209,8 @@ class Vms(Collection[Vm]):
         memory_used: Size | None = None,
         memory_profile: str | None = None,
         percent: float | str = 10,
-        boot: Duration = "10s",
-        shutdown: Duration = "5s",
+        boot: Duration | None = None,
+        shutdown: Duration | None = None,
         cpu_shares: int | None = None,
         cpu_limit: Frequency | None = None,
         cpu_reservation: Frequency | None = None,
@@ -234,9 +235,9 @@ class Vms(Collection[Vm]):
     ) -> Vm | Task:
         """Create a VM whose guest runs a constant load of ``percent`` of its vCPUs.
 
-        ``cluster`` is required if there are several. ``memory_used`` (a size or a share) and
-        ``memory_profile`` work as in the file; without them, the guest uses half of its memory and
-        doesn't write to it. The other options are the same as for ``Vm.set``.
+        ``cluster`` is required if there are several. ``boot``, ``shutdown``, ``memory_used`` (a
+        size or a share) and ``memory_profile`` work as in the file, and default to the platform's
+        values. The other options are the same as for ``Vm.set``.
         """
         name = values.name(name, "name")
         cluster = optional_name(self._driver, cluster, Cluster, "cluster")

@@ -53,6 +53,9 @@ class VolumeSnapshots(Collection[VolumeSnapshot]):
     async def _read(self, connection: Connection) -> list[Row]:
         return await operations.list_volume_snapshots(connection, self._volume)
 
+    def _has(self, handle: Handle) -> bool:
+        return any(each == handle for each in self)
+
     def __repr__(self) -> str:
         return f"<VolumeSnapshots of {self._volume}>"
 

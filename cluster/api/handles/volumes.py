@@ -188,6 +188,7 @@ class Volumes(Collection[Volume]):
     """A datacenter's volumes, by name or ID."""
 
     _handle, _noun = Volume, "volume"
+    _counted = "volume"
 
     async def _read(self, connection: Connection) -> list[Row]:
         return [volume_row(volume) for volume in await operations.list_volumes(connection)]

@@ -13,7 +13,7 @@ from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1.balancing_pb2_grpc import BalancingStub
 from fusion.base.reasons import caused_by, with_obstacle
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import USUAL_LEVEL, levels_of
+from fusion.settings.balancing import USUAL_LEVEL, levels_of
 
 #: Pause between two checks of recommendations that are being carried out.
 POLL_S = 0.3

@@ -18,6 +18,7 @@ from cluster.api.operations import arguments
 from cluster.api.operations.arguments import MOST_64
 from cluster.api.operations.rows import Row
 from cluster.api.writable_places import check_file
+from cluster.files.output_files import claim_file, growing_output
 from cluster.rpc.streams import closing_call
 from cluster.rpc.v1 import capture_pb2 as pb
 from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
@@ -46,11 +47,12 @@ async def capture(
     arguments.count(count, "--count", MOST_64)
     limit_s = None if duration is None else values.duration(duration, "--for")
     check_file(write, "--write")
+    claim_file(write, note)
     async with aclosing(_messages(connection, port)) as messages:
         first = await anext(messages)  # before a file is replaced
         where = f" on {first.host}" if first.host else " (its VM is off)"
         note(f"capturing on port {first.port}{where}; press Ctrl-C to stop")
-        with write.open("wb") as file:
+        with growing_output(write) as file:
             written = _Written(file)
             written.add(first, count)
             try:

@@ -40,7 +40,7 @@ async def read_clients(
 ) -> list[pb.ReadClientsReply.Client]:
     """Return the record of each client, also of those that have come from a lost site.
 
-    With a name in ``only``, gateways of this version leave out the others.
+    With a name in ``only``, return that one.
     Raises ``Unreachable`` where the gateway does not answer.
     """
     request = pb.ReadClientsRequest(verify=verify, gaps=gaps, only=only)

@@ -83,10 +83,10 @@ async def delete_template(connection: Connection, template: str) -> vrm.Task:
     return await connection.call(TemplatesStub(connection.channel).DeleteTemplate, request)
 
 
-async def list_templates(connection: Connection) -> list[Row]:
-    """Return the templates, the oldest first."""
+async def list_templates(connection: Connection, only: str = "") -> list[Row]:
+    """Return the templates, the oldest first, or ``only`` that of one name."""
     stub = TemplatesStub(connection.channel)
-    reply = await connection.call(stub.ListTemplates, pb.ListTemplatesRequest())
+    reply = await connection.call(stub.ListTemplates, pb.ListTemplatesRequest(only=only))
     return [template_row(template) for template in reply.templates]
 
 

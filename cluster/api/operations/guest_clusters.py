@@ -8,9 +8,9 @@ from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
 
 
-async def list_guest_clusters(connection: Connection) -> list[Row]:
+async def list_guest_clusters(connection: Connection, only: str = "") -> list[Row]:
     stub = GuestClustersStub(connection.channel)
-    reply = await connection.call(stub.ListGuestClusters, pb.ListGuestClustersRequest())
+    reply = await connection.call(stub.ListGuestClusters, pb.ListGuestClustersRequest(only=only))
     return [guest_cluster_row(each) for each in reply.guest_clusters]
 
 

@@ -14,8 +14,8 @@ from fusion.base import plausible
 from fusion.base.host_names import HostNames
 from fusion.base.names import closest
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.hosts.compute.spec import MOST_CORES, MOST_SOCKETS
 from fusion.hosts.numa.rules import MOST_NODES
+from fusion.settings.scheduler import MOST_CORES, MOST_SOCKETS
 
 
 def host_row(host: vrm.Host) -> Row:

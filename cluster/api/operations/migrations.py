@@ -22,7 +22,7 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from fusion.errors import InvalidInput, NotFound
 from fusion.migration.result import MigrationResult
-from fusion.migration.settings import Compression, NoConvergence
+from fusion.settings.migration import Compression, NoConvergence
 
 MAX_THREADS = 64
 MAX_ROUNDS = 1000

@@ -17,8 +17,8 @@ from fusion.networks.switching.config import Direction, Mirror, ToTunnel
 from fusion.networks.switching.mirror_checks import target_of
 
 
-async def list_mirrors(connection: Connection) -> list[Row]:
-    found = await read_network(connection, "mirrors")
+async def list_mirrors(connection: Connection, only: str = "") -> list[Row]:
+    found = await read_network(connection, "mirrors", only=only)
     return [network_rows.mirror_row(mirror) for mirror in found.mirrors]
 
 

@@ -34,6 +34,7 @@ async def explain(
         gaps=history.gaps,
     )
     if history.has_downtime:
+        facts = replace(facts, lags=await connection.deployment.lags())
         with suppress(FusionError):
             faults = [InjectedFault.of(span) for span in await connection.faults.recent()]
             waits = with_site_waits(facts.waits, (), faults, outages)

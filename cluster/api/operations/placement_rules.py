@@ -10,12 +10,15 @@ from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1.balancing_pb2_grpc import PlacementRulesStub
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import Across, RuleKind, Strength
+from fusion.settings.balancing import Across, RuleKind, Strength
 
 
-async def list_rules(connection: Connection, cluster: str = "") -> list[pb.PlacementRule]:
+async def list_rules(
+    connection: Connection, cluster: str = "", only: str = ""
+) -> list[pb.PlacementRule]:
     stub = PlacementRulesStub(connection.channel)
-    return list((await connection.call(stub.ListRules, pb.ListRulesRequest(cluster=cluster))).rules)
+    request = pb.ListRulesRequest(cluster=cluster, only=only)
+    return list((await connection.call(stub.ListRules, request)).rules)
 
 
 async def add_rule(

@@ -12,7 +12,7 @@ from fusion.errors import NotFound, Refused
 
 
 async def list_services(connection: Connection, only: str = "") -> list[Row]:
-    """Return the services. With a name in ``only``, a VRM of this version leaves out the others."""
+    """Return the services. With a name in ``only``, return that one."""
     stub = ServicesStub(connection.channel)
     answer = await connection.call(stub.ListServices, pb.ListServicesRequest(only=only))
     return [service_row(each, answer.now_s) for each in answer.services]
@@ -20,11 +20,12 @@ async def list_services(connection: Connection, only: str = "") -> list[Row]:
 
 async def find_service(connection: Connection, service: str) -> Row:
     """Return a service. Raises ``NotFound``."""
-    rows = {row["name"]: row for row in await list_services(connection)}
-    if service not in rows:
-        hint = suggestion(service, rows, "see 'fusion service list'")
-        raise NotFound(f"there is no service {service!r}; {hint}")
-    return rows[service]
+    for row in await list_services(connection, service):
+        if row["name"] == service:
+            return row
+    names = [row["name"] for row in await list_services(connection)]
+    hint = suggestion(service, names, "see 'fusion service list'")
+    raise NotFound(f"there is no service {service!r}; {hint}")
 
 
 async def find_leader(connection: Connection, service: str) -> Row:

@@ -25,4 +25,4 @@ def time_row(status: TimeStatus) -> Row:
 
 
 def skipped_row(skipped: SkippedTime) -> Row:
-    return {"skipped_s": skipped.skipped_s, "not_skipped": [*map(asdict, skipped.not_skipped)]}
+    return asdict(skipped) | {"not_skipped": [*map(asdict, skipped.not_skipped)]}

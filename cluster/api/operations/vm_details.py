@@ -8,9 +8,9 @@ from cluster.rpc.convert import RESTART_PRIORITY_OF, memory_from_message
 from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, VNIC_KIND_OF, WAKE_ON_REQUEST_OF
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.policy.hibernation_plan import format_times
+from fusion.settings.guest_faults import GuestFault
+from fusion.settings.hibernation import format_times
 from fusion.spec import Constant, CpuQos, VmSpec
-from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.properties import PLAIN, WORDS
 
 

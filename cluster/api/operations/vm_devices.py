@@ -12,9 +12,9 @@ from cluster.rpc.v1 import devices_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
 from fusion.errors import InvalidInput, Refused
-from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.card_warnings import misses_port_group
 from fusion.networks.switching.config import DEFAULT_GROUP
+from fusion.settings.vnics import VnicKind
 from fusion.spec import Vnic
 
 

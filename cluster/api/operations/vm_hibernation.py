@@ -11,7 +11,7 @@ from cluster.api.values import Duration
 from cluster.rpc.enumerations import WAKES_ON_REQUEST
 from cluster.rpc.v1 import common_pb2 as common
 from fusion.errors import InvalidInput
-from fusion.policy.hibernation_plan import WakeOnRequest, parse_times
+from fusion.settings.hibernation import WakeOnRequest, parse_times
 
 
 def set_plan(

@@ -9,7 +9,7 @@ from cluster.api.operations.arguments import several
 from cluster.rpc.v1 import common_pb2 as common
 from fusion.errors import InvalidInput
 from fusion.hosts.numa.rules import MOST_CPUS, MOST_NODES, parse_numbers
-from fusion.hosts.numa.spec import VmNuma
+from fusion.settings.numa import VmNuma
 
 #: One or more numbers, a string such as ``"0-3,8"``, or ``"auto"``.
 Numbers = int | str | Iterable[int]

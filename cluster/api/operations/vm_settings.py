@@ -35,14 +35,15 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from fusion.base.valid_names import composed
 from fusion.errors import InvalidInput
-from fusion.hosts.devices.disks import DiskDevice
-from fusion.hosts.memory.spec import GuestMemory
 from fusion.hosts.memory.used import parse_used
+from fusion.settings.disk_devices import DiskDevice
+from fusion.settings.disk_loads import DISK_PROFILES, DiskLoad
+from fusion.settings.guest_defaults import TIMERS
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.hot_plug import GuestSystem, ScaleBounds, parse_bounds
 from fusion.spec import SHARES_PER_VCPU, Constant, CpuQos, VmSpec
-from fusion.storage.load_spec import DISK_PROFILES, DiskLoad
 from fusion.units import parse_share
-from fusion.vms.guest_faults.faults import GuestFaultResponse
-from fusion.vms.hot_plug.spec import GuestSystem, ScaleBounds, parse_bounds
 from fusion.vms.properties import word_of
 
 #: Limits of the protocol.
@@ -106,8 +107,8 @@ class NewVmSettings(VmSettings):
     memory_used: Size | None = None
     memory_profile: str | None = None
     percent: float | str = 10
-    boot: Duration = "10s"
-    shutdown: Duration = "5s"
+    boot: Duration | None = None
+    shutdown: Duration | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -137,8 +138,8 @@ def new_vm(name: str, settings: NewVmSettings) -> common.VmSpec:
         memory=_guest_memory(settings.memory_used, memory_bytes),
         cpu=CpuQos(shares=SHARES_PER_VCPU * vcpus),
         workload=Constant(quantities.percent(settings.percent, "--percent")),
-        boot_s=values.duration(settings.boot, "--boot"),
-        shutdown_s=values.duration(settings.shutdown, "--shutdown"),
+        boot_s=values.duration(settings.boot or 0, "--boot"),
+        shutdown_s=values.duration(settings.shutdown or 0, "--shutdown"),
     )
     written = deepcopy(vm_to_message(with_defaults))
     _write_settings(written, settings)
@@ -146,7 +147,10 @@ def new_vm(name: str, settings: NewVmSettings) -> common.VmSpec:
     message = deepcopy(vm_to_message(vm_from_message(written)))
     if settings.memory_profile is not None:  # only the VRM knows the profiles of the file
         message.memory_profile = values.text(settings.memory_profile, "--memory-profile")
-    # Without a given response, the VRM sets that of its platform.
+    # The VRM fills in the defaults of its platform for all that isn't given.
+    timers = settings.boot, settings.shutdown, settings.disk_timeout
+    given = zip(TIMERS, timers, strict=True)
+    message.given_timers.extend(field for field, value in given if value is not None)
     message.on_guest_fault_given = settings.on_guest_fault is not None
     return message
 
@@ -325,11 +329,11 @@ def _write_disks(spec: common.VmSpec, settings: VmSettings) -> list[str]:
 
 
 def _timeout_s(given: Duration, option: str) -> float:
-    if is_none(given):
+    if is_none(given) or str(given).strip().lower() == "never":
         return 0.0
     timeout_s = values.duration(given, option)
     if not timeout_s:
-        raise InvalidInput(f"{option}: must be a time above 0, such as 180s, or none")
+        raise InvalidInput(f"{option}: must be a time above 0, such as 180s, or never")
     return timeout_s
 
 

@@ -14,7 +14,7 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput
-from fusion.storage.load_spec import DISK_PROFILES, DiskLoad, DiskRate
+from fusion.settings.disk_loads import DISK_PROFILES, DiskLoad, DiskRate
 
 LEAST_WEIGHT, MOST_WEIGHT = 0.01, 100
 MOST_IOPS = 1e9

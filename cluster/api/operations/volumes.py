@@ -15,7 +15,7 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.snapshots_pb2 import SnapshotState
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from fusion.errors import InvalidInput
-from fusion.storage.load_spec import LIMITS
+from fusion.settings.disk_loads import LIMITS
 
 
 async def list_volumes(

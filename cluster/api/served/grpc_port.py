@@ -23,6 +23,7 @@ from cluster.api.served.pacer import STEP_S
 from cluster.api.served.questions import described, request_of
 from cluster.api.served.threads import Threads
 from cluster.api.served.time_service import PacerService
+from cluster.live.network.owner_only import REFUSAL, OwnerPort
 from cluster.live.network.server import SERVER_OPTIONS
 from cluster.live.run.ports import LOOPBACK, is_free
 from cluster.rpc.v1.time_pb2_grpc import add_TimeServicer_to_server
@@ -57,15 +58,17 @@ class GrpcPort(grpc.GenericRpcHandler):
             self._server.add_insecure_port(f"{LOOPBACK}:{port}")
         except RuntimeError as error:
             raise _taken(party, port) from error
+        self._port = OwnerPort(port)
         with threads.adopting("_serve"):
             self._server.start()
 
     def close(self) -> None:
         if self._entrance.simulation.closed:  # no thread can be started at the exit of Python
             self._server.stop(None)
-            return
-        with self._threads.adopting("cancel_all_calls_after_grace"):
-            self._server.stop(0)  # the caller holds the world, for which handlers may wait
+        else:
+            with self._threads.adopting("cancel_all_calls_after_grace"):
+                self._server.stop(0)  # the caller holds the world, for which handlers may wait
+        self._port.close()
 
     def _own_services(self) -> Handlers:
         handlers: Any = Handlers()
@@ -86,12 +89,21 @@ class GrpcPort(grpc.GenericRpcHandler):
     def service(self, handler_call_details: Any) -> Any:
         name = handler_call_details.method
         if name in self._inside:
-            return grpc.stream_stream_rpc_method_handler(partial(self._carry, name))
+            carry = partial(self._carry, name)
+            return grpc.stream_stream_rpc_method_handler(partial(self._for_owner, carry))
         handler: Any = self._beside.methods.get(name) or self._beside.find(name, ())
         if handler is None:
             return None
         kind = next(each for each in _BEHAVIOURS if getattr(handler, each))
-        return handler._replace(**{kind: partial(self._once_awake, getattr(handler, kind))})
+        answer = partial(self._once_awake, getattr(handler, kind))
+        return handler._replace(**{kind: partial(self._for_owner, answer)})
+
+    def _for_owner(
+        self, behaviour: Callable[..., Any], request: Any, context: grpc.ServicerContext
+    ) -> Any:
+        if not self._port.admits(context):
+            context.abort(*REFUSAL)
+        return behaviour(request, context)
 
     def _once_awake(
         self, behaviour: Callable[..., Any], request: Any, context: grpc.ServicerContext

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 import threading
-from collections.abc import Callable, Generator
-from contextlib import suppress
+from collections.abc import Callable, Generator, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -14,7 +14,6 @@ from cluster.api.worlds.simulation import Simulation
 from cluster.live.timing.page import RECENT_S, STALL_S
 from cluster.runtime import wall_clock
 from cluster.runtime.hooks import Event
-from cluster.simulated.runs.quiet import QuietTime
 from fusion.base.time_status import TimeStatus, check_new_speed
 from fusion.errors import Refused
 from fusion.programs.notes import NO_ADVANCE, ONLY_SPEED_1
@@ -38,7 +37,6 @@ class Pacer:
 
     def __init__(self, simulation: Simulation, speed: float) -> None:
         self.speed = speed
-        self.paused = False
         #: Returns whether the stores can be written; otherwise time stands still.
         self.has_room: Callable[[], bool] = lambda: True
         #: Called, while the world is held, after each step and after each change by an operator.
@@ -50,12 +48,19 @@ class Pacer:
         #: Real programs, which tie the time to the wall clock; set before the start.
         self.programs: WorldPrograms | None = None
         self._simulation = simulation
+        self._is_paused = False  # by operators
+        self._holds = 0  # of commands
         self._waited_s = dict.fromkeys(("paused", "disk", "behind", "stalled"), 0.0)
         self._lost_s = 0.0  # recent wall time in which the machine was behind
         self._is_full = False
         self._advances: list[object] = []
+        self._advancing = threading.Lock()  # a hold waits for the step of an advance
         self._ended = threading.Event()
         self._thread: threading.Thread | None = None
+
+    @property
+    def paused(self) -> bool:
+        return self._is_paused or self._holds > 0
 
     def start(self) -> None:
         if self._thread is None:
@@ -84,16 +89,29 @@ class Pacer:
 
     def pause(self) -> None:
         with self._simulation.turn():
-            self.paused = True
-            self._hold_programs()
-            self.ticked()
+            self._is_paused = True
+            self._note_pause()
             self.asked_to_pause()
 
     def resume(self) -> None:
         with self._simulation.turn():
-            self.paused = False
-            self._hold_programs()
-            self.ticked()
+            self._is_paused = False
+            self._note_pause()
+
+    @contextmanager
+    def held(self) -> Iterator[None]:
+        """Keep time still within a block, whether or not operators pause or resume it."""
+        with self._simulation.turn():
+            self._holds += 1
+        try:
+            with self._advancing, self._simulation.turn():
+                self._note_pause()
+                self.asked_to_pause()
+            yield
+        finally:
+            with self._simulation.turn():
+                self._holds -= 1
+                self._note_pause()
 
     def set_speed(self, speed: float) -> None:
         """Raises ``InvalidInput``, and ``Refused``."""
@@ -114,15 +132,19 @@ class Pacer:
         simulation, key = self._simulation, object()
         self._advances.append(key)
         try:
-            until_s, quiet = simulation.in_turn(simulation.now) + duration_s, None
-            if skips_quiet:
-                quiet = simulation.in_turn(lambda: QuietTime(simulation.world, until_s))
+            from_s, before = simulation.in_turn(simulation.now), simulation.skipped_time()
+            until_s, skips_from_s = from_s + duration_s, from_s if skips_quiet else None
             while True:
-                status = replace(self.status(), quiet=quiet.account() if quiet else None)
+                skipped = simulation.skipped_time() - before if skips_quiet else None
+                status = replace(self.status(), quiet=skipped)
                 yield status
                 if status.now_s >= until_s or self._is_full:
                     return
-                simulation.run_until(until_s, quiet, _REPORT_S)
+                with self._advancing:
+                    if not self._holds:
+                        simulation.run_until(until_s, _REPORT_S, skips_from_s=skips_from_s)
+                if self._holds:
+                    wall_clock.sleep(_REPORT_S)
         finally:
             self._advances.remove(key)
 
@@ -151,6 +173,10 @@ class Pacer:
                     self._is_full = not self.has_room()
                     self._hold_programs()
                     self.ticked()
+
+    def _note_pause(self) -> None:
+        self._hold_programs()
+        self.ticked()
 
     def _hold_programs(self) -> None:
         if self.programs is not None:

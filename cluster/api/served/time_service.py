@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import threading
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import asdict
@@ -41,6 +42,15 @@ class PacerService:
 
     def SetSpeed(self, request: pb.SetSpeedRequest, context: grpc.ServicerContext) -> pb.TimeState:
         return self._after(lambda: self._pacer.set_speed(request.speed), context)
+
+    def HoldTime(
+        self, request: pb.HoldTimeRequest, context: grpc.ServicerContext
+    ) -> Iterator[pb.TimeState]:
+        ended = threading.Event()
+        if context.add_callback(ended.set):
+            with _refusals(context), self._pacer.held():
+                yield pb.TimeState(**asdict(self._pacer.status()))
+                ended.wait()
 
     def AdvanceTime(
         self, request: pb.AdvanceTimeRequest, context: grpc.ServicerContext

@@ -13,7 +13,7 @@ def fault_control(run: RunState, network: Network) -> FaultControl:
     A simulated datacenter serves faults itself, so a gRPC client is enough.
 
     For a live datacenter the service runs in this process, since it signals processes of this
-    machine. So it also works with datacenters of older versions, and on each machine of a cluster.
+    machine. So it works on each machine of a cluster.
     """
     if run.world == "simulated":
         from cluster.rpc.faults import FaultClient

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Coroutine
+from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +13,6 @@ from cluster.live.run.other_version import launched_by_other_version
 from cluster.live.run.run_state import RunState
 from cluster.live.time_control import TimeControl
 from cluster.live.timing.page import TimePage
-from fusion.base.time_status import TimeStatus
 from fusion.errors import NothingRuns, Refused
 
 
@@ -46,25 +45,29 @@ def save_state(
     run: RunState,
     folder: Path,
     *,
-    stay_paused: bool = False,
-    wait: Callable[[Coroutine[Any, Any, TimeStatus]], object] = asyncio.run,
+    wait: Callable[[Coroutine[Any, Any, object]], object],
+    ends: bool = False,
 ) -> None:
     """Save a datacenter that is savable as the state in ``folder``. Raises ``FusionError``.
 
-    Time is paused meanwhile, and then goes on as before, unless it is to ``stay_paused``. ``wait``
-    runs these changes.
+    Time is held meanwhile. If the datacenter ``ends``, it stays paused afterwards. ``wait`` runs
+    these changes, all in one event loop.
     """
     from cluster.live.resume.saving import save_run  # it imports the stores of all roles
 
     if not processes.alive(run.launcher):
         save_run(Path(run.folder), folder)
         return
-    control = TimeControl(run)
-    goes_on = not control.status().paused
+    control, hold = TimeControl(run), AsyncExitStack()
     try:
+        wait(hold.enter_async_context(control.held()))
+    except Refused:  # a launcher of 0.6 has no holds, but an upgrade begins with this save
+        if not ends:
+            raise
         wait(control.pause())
+    try:
         save_run(Path(run.folder), folder)
-        goes_on = goes_on and not stay_paused
+        if ends:
+            wait(control.pause())
     finally:
-        if goes_on:
-            wait(control.resume())
+        wait(hold.aclose())

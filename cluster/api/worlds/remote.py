@@ -45,7 +45,7 @@ class RemoteConnection(connection.Connection):
         self.held.push_async_callback(control.close)
         return control
 
-    @property
+    @cached_property
     def deployment(self) -> Deployment:
         from cluster.api.worlds.run_deployment import RunDeployment  # most commands need none
 

@@ -63,6 +63,10 @@ class RemoteDriver(Driver):
     def remote(self) -> RemoteDriver:
         return self
 
+    @property
+    def can_skip(self) -> bool:
+        return self.state.world == "simulated" and self.run_folder is None
+
     def present_state(self) -> RunState:
         """Return the run as it is recorded now. Raises ``FusionError`` if it has ended."""
         self.check_open()
@@ -109,7 +113,7 @@ class RemoteDriver(Driver):
                 raise NothingRuns(f"datacenter {self.name} was shut down")
             if not processes.alive(self.state.launcher):
                 raise killed(self.state)
-            if self.state.world == "simulated" and self.run_folder is None:
+            if self.can_skip:
                 self._thread.run(TimeControl(self.state).advance(left_s))
                 return
             if status_of(self._clock).paused:

@@ -150,6 +150,14 @@ class RunDeployment(Deployment):
 
         return await asyncio.to_thread(record_of_run, self._run)
 
+    async def lags(self) -> list[tuple[float, float]]:
+        if not self._run.tls:
+            return []
+        from cluster.live.network.process_delays import delays_of_processes
+
+        found = await delays_of_processes(self._run, limit_s=1.0)  # a host may hang
+        return [(until_s - late_s, until_s) for own in found.values() for until_s, late_s in own]
+
     def box_files(self, host: str) -> ReadBlackBoxesReply:
         from cluster.live.network.run_files import BOXES, on_all_machines
         from cluster.telemetry.black_boxes.run_folder import read_files

@@ -32,7 +32,7 @@ from fusion.vms.states import VmState
 _POLL_S = 0.25
 #: Emulated time after which a step of a launch is given up.
 _DONE_WITHIN_S = 3600.0
-#: Time that the start of a VM may need beside its boot.
+#: Time that the VMs of other clusters get to start, while one cluster waits for its quorum.
 _START_S = 30.0
 #: Kinds of the tasks that start the VMs of a file, and those of a saved state.
 _STARTING = ("vm.deploy", "datacenter.resume")
@@ -117,7 +117,7 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
             with simulation.turn():
                 no_quorum = _missing_quorums(site) if step is LaunchStep.VMS else ""
             unfinished.append(no_quorum)
-            until_s = simulation.now() + (_start_s(site) if no_quorum else _limit_s(site))
+            until_s = simulation.now() + (_START_S if no_quorum else _limit_s(site))
             done = 0
             while True:
                 before = done
@@ -128,7 +128,7 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
                 if is_over:
                     break
                 if no_quorum and done > before:  # VMs of other clusters still come up
-                    until_s = simulation.now() + _start_s(site)
+                    until_s = simulation.now() + _START_S
                 if simulation.now() >= until_s:
                     unfinished.append("" if no_quorum else _time_limit_text(site, step, done, of))
                     break
@@ -150,11 +150,6 @@ def _missing_quorums(site: SimulatedWorld) -> str:
 def _limit_s(site: SimulatedWorld) -> float:
     """Return the time limit of one step of the launch."""
     return max(_DONE_WITHIN_S, 2 * launch_boots_s(site.datacenter))
-
-
-def _start_s(site: SimulatedWorld) -> float:
-    """Return the time for the VMs of other clusters, while those of one wait for its quorum."""
-    return max((vm.spec.limited_boot_s for vm in site.datacenter.vms), default=0.0) + _START_S
 
 
 def _wait_for_services(simulation: Simulation) -> str:

@@ -31,7 +31,7 @@ from cluster.simulated.network.direct import at_once
 from cluster.simulated.runs.changes import CallHead, CallStep
 from cluster.simulated.runs.failure import failure_of
 from cluster.simulated.runs.outside_calls import Answer, OutsideCalls
-from cluster.simulated.runs.quiet import QuietTime
+from cluster.simulated.runs.quiet import COUNTED_S, QuietTime
 from cluster.simulated.time.clock import SimulatedClock
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.world.world import SimulatedWorld
@@ -101,8 +101,8 @@ class Simulation(Driver):
         self._due: deque[CallStep] = deque()
         self._listeners: dict[int, Callable[[Answer], None]] = {}
         self._numbers = count(1)
-        #: The search of an interrupted ``run_skipping``, with the span that it had left.
-        self._search: tuple[QuietTime, float, float] | None = None
+        #: The search for quiet time. It lasts, so that a call need not watch the world anew.
+        self._quiet = QuietTime(world, math.inf)
         self._was_answered = False
         self._violations: list[Violation] = []
         self._watch = Watch(world, self._violations.append)
@@ -119,6 +119,10 @@ class Simulation(Driver):
     def note_programs(self, run_folder: Path) -> None:
         """Note that real programs run from now on, and that time keeps to the wall clock."""
         self.run_folder, self._slice_s, self.usual_speed = run_folder, _REAL_SLICE_S, 1.0
+
+    @property
+    def can_skip(self) -> bool:
+        return self.run_folder is None
 
     def _sender(self) -> str:
         """Return a name that no earlier run has used, whose requests a resumed VRM remembers."""
@@ -194,6 +198,9 @@ class Simulation(Driver):
                         if task.done() and not self._due:
                             break
                         self._advance(self.now() if task.done() else math.inf)
+                        if self.can_skip and not (self.is_exact or task.done()):
+                            day_s = self.now() // COUNTED_S * COUNTED_S
+                            self._skip_quiet_time((day_s, day_s + COUNTED_S))
                     except SimulationFailed:
                         task.cancel()
                         self._follow_time()
@@ -209,15 +216,18 @@ class Simulation(Driver):
         self.run_until(self.now() + duration_s)
 
     def run_until(
-        self, until_s: float, quiet: QuietTime | None = None, within_s: float = math.inf
+        self, until_s: float, within_s: float = math.inf, *, skips_from_s: float | None = None
     ) -> None:
-        """Run to an instant, for ``within_s`` of wall time at most. Raises ``SimulationFailed``."""
+        """Run to an instant, for ``within_s`` of wall time at most. Raises ``SimulationFailed``.
+
+        It skips quiet time if it is part of a run that has begun at ``skips_from_s``.
+        """
 
         def run(interrupted: Interrupted) -> None:
             give_up_s = wall_clock.monotonic() + within_s
-            self._run_slice(until_s, quiet)
+            self._run_slice(until_s, skips_from_s)
             while self.now() < until_s and wall_clock.monotonic() < give_up_s and not interrupted():
-                self._run_slice(until_s, quiet)
+                self._run_slice(until_s, skips_from_s)
 
         self._shielded(run)
 
@@ -225,32 +235,34 @@ class Simulation(Driver):
         if self.run_folder is not None:
             raise Refused("skip_quiet: real programs need real time; remove it")
         until_s = self.now() + duration_s
-        match self._search:
-            case quiet, from_s, to_s if from_s == self.now() and math.isclose(to_s, until_s):
-                until_s = to_s  # a new search would watch anew, and so skip other spans
-                quiet.clear_account()
-            case _:
-                quiet = self.in_turn(lambda: QuietTime(self.world, until_s))
-        self._search = None
-        try:
-            self.run_until(until_s, quiet)
-        except BaseException:
-            self._search = quiet, self.world.loop.now_s, until_s
-            raise
-        return quiet.account()
+        before = self.skipped_time()
+        self.run_until(until_s, skips_from_s=self.now())
+        return self.skipped_time() - before
 
-    def _run_slice(self, until_s: float, quiet: QuietTime | None) -> None:
-        """Take due steps, let a slice of time pass, and skip the ``quiet`` time after it."""
+    def skipped_time(self) -> SkippedTime:
+        """Return the account of all time since the launch."""
+        return self.in_turn(self._quiet.account)
+
+    def _run_slice(self, until_s: float, skips_from_s: float | None) -> None:
+        """Take due steps, let a slice of time pass, and skip the quiet time after it."""
         with self.turn():
             self._raise_failure()
             ahead_s = self.now() - wall_clock.monotonic()
             self._advance(until_s)
-            if quiet is not None and not self._due and (skip := quiet.find()):
-                if not self._alone:
-                    self.steps.append(skip)
-                with self._checking():
-                    quiet.take(skip)
+            if skips_from_s is not None:
+                self._skip_quiet_time((skips_from_s, until_s))
             self.advanced_s += max(0.0, self.now() - wall_clock.monotonic() - ahead_s)
+
+    def _skip_quiet_time(self, run_s: tuple[float, float]) -> None:
+        """Skip time within a run, of which several may be under way in other threads."""
+        self._quiet.run_s, until_s = run_s, run_s[1]
+        if self._operations:
+            until_s = min(until_s, self._loop.next_instant_s)
+        if not self._due and (skip := self._quiet.find(until_s)):
+            if not self._alone:
+                self.steps.append(skip)
+            with self._checking():
+                self._quiet.take(skip)
 
     def pace(self, until_s: float) -> None:
         """Let a slice of time pass, for callers that must not get a failure."""
@@ -370,9 +382,12 @@ class Simulation(Driver):
                 step = replace(self._due.popleft(), at_s=loop.now_s)
                 if not self._alone:
                     self.steps.append(step)
+                self._quiet.note_order()
                 self._calls.take(step)
             if not self._was_answered and loop.now_s < until_s:
-                loop.run_until(min(until_s, loop.now_s + self._slice_s))
+                # Slices keep their phase, since the search for quiet time compares their ends.
+                ends_s = (math.floor(loop.now_s / self._slice_s + 0.75) + 0.5) * self._slice_s
+                loop.run_until(min(until_s, ends_s))
             loop.finish_instant()
         if self._operations:
             self._follow_time()

@@ -23,6 +23,11 @@ class _SiteDriver(Driver):
     def __init__(self, first: Driver, site: str) -> None:
         super().__init__(site)
         self.first = first
+        self.is_exact = first.is_exact
+
+    @property
+    def can_skip(self) -> bool:
+        return self.first.can_skip
 
     def do[T](self, operation: Operation[T]) -> T:
         return self.first.do(self._there(operation))

@@ -18,11 +18,11 @@ from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
 from cluster.tools.fault_forecast.forecast import FaultForecast, forecast
 from cluster.tools.fault_forecast.present import Present
 from cluster.tools.fault_forecast.running import read_running
-from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
 from fusion.chaos.faults.schedule import Fault
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.words import format_causes, format_wait
+from fusion.settings.services import format_group
 from fusion.units import format_duration
 
 #: Limit of the VMs that a line on a reason names.

@@ -216,8 +216,8 @@ def heal(
 ) -> int:
     """Heal one or all active faults, no matter which command injected them.
 
-    Without an ID, this also powers on crashed hosts, for example after 'fusion host crash'. Hosts
-    that were shut down or are on standby stay off.
+    Without an ID, this also powers on hosts whose process was killed. Hosts that were shut down or
+    are on standby stay off.
     """
     from cluster.cli.chaos import by_hand
 

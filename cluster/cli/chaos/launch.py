@@ -81,6 +81,7 @@ def _place_of(loaded: Loaded, options: LiveOptions) -> _Place:
         if second is not None and second.datacenter.name in there:
             raise _site_in_use(second.datacenter.name, "is running without its first site")
         return _Place(name)
+    run.check_version()
     if run.phase != "up" and claims.claim_of(name):  # it cannot be compared yet
         return _Place(name)
     launched = load_datacenter(Path(run.folder))

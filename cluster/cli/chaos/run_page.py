@@ -20,7 +20,7 @@ from tempfile import TemporaryDirectory
 from cluster.api.errors import Unreachable
 from cluster.api.worlds.console_page import saved_page
 from cluster.cli.terminal.short_names import shown_hosts
-from cluster.files.output_files import write_text
+from cluster.files.output_files import write_output
 from cluster.live.run.run_state import RunState
 from cluster.tools.chaos.report import write
 from cluster.tools.chaos.simulated.state_history import CONTROL, FAULTED
@@ -74,7 +74,7 @@ class RunPage:
             return write(evidence, folder, remedies=remedies, hosts=shown_hosts())
         link = f"{NAME}#{_first_fault_fragment(evidence)}"
         path = write(evidence, folder, link, remedies, shown_hosts())
-        write_text(folder / NAME, self.text)
+        write_output(folder / NAME, self.text)
         return path
 
 

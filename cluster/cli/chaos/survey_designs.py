@@ -18,7 +18,7 @@ from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.result_files import deliver_verdict
 from cluster.cli.terminal.short_names import show_hosts_of, shown_hosts
 from cluster.cli.terminal.text import table_width
-from cluster.files.output_files import reported, title_of, write_text
+from cluster.files.output_files import reported, title_of, write_output
 from cluster.files.reports.page import without_shared_domain
 from cluster.simulated.runs import provenance
 from cluster.tools.survey import files
@@ -71,7 +71,7 @@ class DesignComparison:
                     write_survey(folder / design_folder(number), design, surveyed, command)
                 files.write_document(folder, document_of(comparison))
                 page = designs_page(comparison, command, provenance.library_versions())
-                write_text(folder / PAGE, without_shared_domain(page, shown_hosts()))
+                write_output(folder / PAGE, without_shared_domain(page, shown_hosts()))
             output.note(f"report: {folder / PAGE}")
 
         stopped = code == ExitCode.INTERRUPTED

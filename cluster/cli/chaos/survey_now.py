@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output
 from cluster.files.datacenter.resolved import resolved_text
-from cluster.files.output_files import write_text
+from cluster.files.output_files import claim_file, write_output
 from cluster.tools.fault_forecast.running import read_running
 from cluster.tools.fault_forecast.survey_start import survey_start
 from cluster.tools.survey.analysis.services import services_of
@@ -30,8 +30,9 @@ def file_of_now(name: str, folder: Path | None) -> Iterator[str]:
         output.note(f"note: {note}")
     if not services_of(datacenter).services:
         raise Refused(f"datacenter {name} has no running VMs")
-    text = resolved_text(datacenter)
+    text = resolved_text(datacenter, with_secrets=False)
     with TemporaryDirectory() as temporary:
         file = (folder or Path(temporary)) / f"{name}-now.json"
-        write_text(file, text)
+        claim_file(file, output.note)
+        write_output(file, text)
         yield str(file)

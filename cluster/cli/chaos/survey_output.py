@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from pathlib import Path
 
 from cluster.cli.chaos.survey_junit import survey_suite
@@ -15,7 +13,8 @@ from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.result_files import deliver_verdict
 from cluster.cli.terminal.short_names import shown_hosts
 from cluster.cli.terminal.text import table_width, wrapped
-from cluster.files.output_files import reported, write_text
+from cluster.files.output_files import remove_output, reported, write_output
+from cluster.files.reports import names
 from cluster.files.reports.page import without_shared_domain
 from cluster.simulated.runs import provenance
 from cluster.tools.survey import files
@@ -26,8 +25,6 @@ from cluster.tools.survey.survey import Finding
 from cluster.tools.survey.terminal.comparison_text import comparison_lines
 from cluster.tools.survey.terminal.text import Line, lines
 from cluster.tools.survey.terminal.verification_text import verification_lines
-
-_FINDING = re.compile(r"finding-([0-9]+)\.yaml")
 
 
 def deliver_surveys(
@@ -70,11 +67,11 @@ def deliver_surveys(
                 write_survey(folder / CHANGED, other, each, command)
         output.note(f"report: {folder / PAGE}")
 
-    names = [design.title, *(f"{other.title} ({CHANGED})" for other, _ in others)]
+    titles = [design.title, *(f"{other.title} ({CHANGED})" for other, _ in others)]
     stopped = code == ExitCode.INTERRUPTED
     suites = [
         survey_suite(name, each.result, command, seed=its.datacenter.seed, stopped=stopped)
-        for name, (its, each) in zip(names, found, strict=True)
+        for name, (its, each) in zip(titles, found, strict=True)
     ]
     return deliver_junit(deliver_verdict(code, show, (report, write)), suites, junit)
 
@@ -107,9 +104,8 @@ def _write_page(
     """Write the page, and remove the experiments of an earlier survey with more weak spots."""
     versions = provenance.library_versions()
     markup = page(surveyed.result, design.title, command, versions, comparison)
-    write_text(folder / PAGE, without_shared_domain(markup, shown_hosts()))
-    for file in folder.iterdir():
-        number = _FINDING.fullmatch(file.name)
-        if number and int(number[1]) > len(surveyed.spots):
-            with suppress(OSError):
-                file.unlink()
+    write_output(folder / PAGE, without_shared_domain(markup, shown_hosts()))
+    current = {files.finding_name(number + 1) for number in range(len(surveyed.spots))}
+    for file in folder.glob(names.FINDINGS):
+        if file.name not in current:
+            remove_output(file)

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import os
 import shlex
+from collections.abc import Callable
 from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
-
-from cluster.files.output_files import reported, write_text
-from cluster.system.processes import look_up
 
 
 class Shell(StrEnum):
@@ -94,29 +92,35 @@ def script(shell: Shell) -> str:
 
 def current_shell() -> str:
     """Return the name of the shell that runs this command, or else that of the login shell."""
+    from cluster.system.processes import look_up
+
     if (parent := look_up(os.getppid())) is not None:
         with suppress(ValueError):
             return Shell(parent.program.removeprefix("-"))  # which marks a login shell
     return Path(os.environ.get("SHELL", "")).name or "sh"
 
 
-def install(shell: Shell) -> tuple[Path, Path | None]:
+def install(shell: Shell, note: Callable[[str], object]) -> tuple[Path, Path | None]:
     """Write the script, and return its file and the start-up file that loads it, if one is needed.
 
-    Raises ``Unwritten``.
+    Raises ``Refused`` and ``Unwritten``.
     """
+    from cluster.files.output_files import claim_file, reported, write_output
+
     if shell is Shell.FISH:
         file = _folder("XDG_CONFIG_HOME", ".config") / "fish" / "completions" / "fusion.fish"
     else:
         file = _folder("XDG_DATA_HOME", ".local/share") / "fusion" / f"completion.{shell}"
     with reported(file):
         file.parent.mkdir(parents=True, exist_ok=True)
-    write_text(file, script(shell))
+    claim_file(file, note)
+    write_output(file, script(shell))
     if shell is Shell.FISH:
         return file, None
     start_up = Path.home() / ".bashrc" if shell is Shell.BASH else _folder("ZDOTDIR", "") / ".zshrc"
     quoted = shlex.quote(str(file))
-    _add_line(start_up, os.fsencode(f"if [ -r {quoted} ]; then . {quoted}; fi"))
+    with reported(start_up):
+        _add_line(start_up, os.fsencode(f"if [ -r {quoted} ]; then . {quoted}; fi"))
     return file, start_up
 
 
@@ -126,8 +130,7 @@ def _folder(variable: str, in_home: str) -> Path:
 
 def _add_line(file: Path, line: bytes) -> None:
     """Append ``line`` unless the file has it; all else stays as the user wrote it."""
-    with reported(file):
-        present = file.read_bytes() if file.exists() else b""
-        if line not in present.splitlines():
-            with file.open("ab") as stream:
-                stream.write(b"\n" * bool(present) + line + b"\n")
+    present = file.read_bytes() if file.exists() else b""
+    if line not in present.splitlines():
+        with file.open("ab") as stream:
+            stream.write(b"\n" * bool(present) + line + b"\n")

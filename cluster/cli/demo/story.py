@@ -13,7 +13,9 @@ from pathlib import Path
 from cluster.api.writable_places import check_folder
 from cluster.cli.demo.commands import Command, Commands, failure_of, lines_of, temporary_commands
 from cluster.cli.manual import examples
-from cluster.files.output_files import reported
+from cluster.cli.terminal import output
+from cluster.files.output_files import claim, copy_outputs
+from cluster.files.reports import names
 from cluster.system.features import obstacle_to_ray
 from fusion.errors import FusionError, InvalidInput
 
@@ -43,6 +45,7 @@ def demo() -> None:
     except InvalidInput as error:
         problem = str(error).rpartition("; ")[0]
         raise InvalidInput(f"{problem}; run the demo in another folder") from error
+    claim(report, names.SINGLE_RUN, output.note)
     with temporary_commands() as fusion:
         for name in (_DATACENTER, _BASE, _EXPERIMENT):
             shutil.copyfile(examples.find(name).file, fusion.folder / name)
@@ -56,8 +59,7 @@ def demo() -> None:
         _follow_outage(fusion, crashed_host)
         _show_recovery(fusion)
         _show_verdict(fusion, experiment)
-        with reported(report):
-            shutil.copytree(fusion.folder / _REPORT, report, dirs_exist_ok=True)
+        copy_outputs(fusion.folder / _REPORT, report)
         _heading(fusion, "Try next:")
         fusion.say(_NEXT)
 

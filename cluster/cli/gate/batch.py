@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import chain, count
@@ -18,11 +18,12 @@ from cluster.cli.gate.summary import Row, Summary
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode, exit_code_of, verdict_of
 from cluster.cli.terminal.interrupts import first_interrupt, is_interrupted
+from cluster.cli.terminal.output_folders import note_copies
 from cluster.cli.terminal.result_files import deliver_verdict
 from cluster.cli.terminal.running import print_error, without_verdict
 from cluster.files.junit import Status, verdict_suite
-from cluster.files.output_files import Unwritten
-from fusion.errors import InvalidInput
+from cluster.files.output_files import Unwritten, claim
+from fusion.errors import InvalidInput, without_commands
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +40,8 @@ class Batch:
     junit: Path | None
     report: Path | None = None
     saves_progress: bool = False
+    #: Patterns of the files in the report of each file.
+    report_files: Collection[str] = ()
 
     def run(self, selection: Selection) -> Summary:
         """Check all files, and print and write the result of each."""
@@ -50,6 +53,8 @@ class Batch:
         folders = [self.report and self.report / name for name in _folder_names(selection.sources)]
         for folder in filter(None, folders):
             remove_experiment_report(folder)
+        for folder in filter(None, folders):
+            claim(folder, self.report_files, note_copies)
         with suppress(KeyboardInterrupt, BrokenPipeError):
             for place, (source, refusal) in enumerate(selection.sources.items()):
                 if is_interrupted():
@@ -99,7 +104,9 @@ class Batch:
             problem = without_verdict(error)
             print_error(problem)
             code, document = exit_code_of(problem), output.error_document(problem)
-            return _error_row(source, code, verdict_of(problem), str(problem), document)
+            return _error_row(
+                source, code, verdict_of(problem), without_commands(str(problem)), document
+            )
         finally:
             if not self.json:
                 deliver_verdict(ExitCode.DONE, print)

@@ -11,7 +11,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.result_files import Write, deliver_verdict
 from cluster.files.junit import Status, Suite, verdict_suite
-from cluster.files.output_files import write_text
+from cluster.files.output_files import write_output
 
 UNWRITTEN = "The output or a report file could not be written."
 
@@ -45,5 +45,5 @@ def deliver_junit(code: int, suites: Sequence[Suite], junit: Path | None) -> int
     if code == ExitCode.UNWRITTEN:
         suites = [*suites, verdict_suite("fusion", Status.ERROR, "unwritten", UNWRITTEN)]
     return deliver_verdict(
-        code, lambda: None, (junit, lambda file: write_text(file, junit_of_invocation(suites)))
+        code, lambda: None, (junit, lambda file: write_output(file, junit_of_invocation(suites)))
     )

@@ -13,7 +13,7 @@ from urllib.parse import quote
 from cluster.cli.gate.stale_reports import SUMMARY_FORMAT
 from cluster.cli.terminal.text import paragraph
 from cluster.files.junit import Suite
-from cluster.files.output_files import write_text
+from cluster.files.output_files import write_output
 from fusion.units import format_count
 
 #: Exit codes in the order in which one of them becomes that of the command: unwritten,
@@ -102,8 +102,8 @@ class Summary:
     def write_report(self, folder: Path) -> None:
         """Write ``report.json``, and a page that links to the report of each file."""
         document = {"format": SUMMARY_FORMAT, **self.document(with_results=False)}
-        write_text(folder / "report.json", json.dumps(document, indent=2) + "\n")
-        write_text(folder / "report.html", self._page().encode(errors="replace").decode())
+        write_output(folder / "report.json", json.dumps(document, indent=2) + "\n")
+        write_output(folder / "report.html", self._page().encode(errors="replace").decode())
 
     def _page(self) -> str:
         from cluster.files.reports.charts.elements import element

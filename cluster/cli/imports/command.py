@@ -16,10 +16,11 @@ from cluster.cli.terminal.notation import DateOrder, DecimalMark
 from cluster.cli.terminal.options import Json, PlatformName
 from cluster.cli.terminal.short_names import show_hosts, verbatim
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
+from cluster.files.text_encoding import WrongEncoding, codec_name
 from cluster.system.shell import quote
-from fusion.availability.platforms import NO_PLATFORM
 from fusion.base.host_names import HostNames
 from fusion.errors import InvalidInput
+from fusion.settings.platforms import NO_PLATFORM
 from fusion.units import format_count, format_size
 
 if TYPE_CHECKING:
@@ -85,7 +86,8 @@ def import_estate(
         str | None,
         typer.Option(
             metavar="NAME",
-            help="Encoding of CSV files without a byte-order mark; default: UTF-8 or cp1252.",
+            help="Encoding of text files without a byte-order mark, such as cp1252 or gbk; "
+            "default: UTF-8.",
         ),
     ] = None,
     platform: PlatformName = None,
@@ -114,6 +116,8 @@ def import_estate(
         raise InvalidInput(
             "--loads: traces are written next to the datacenter file, so you must specify a file"
         )
+    if encoding is not None:
+        codec_name(encoding)  # a misspelt name must not pass for an unknown format
     from cluster.files.importers.importing import has_own_loads, import_export
 
     uses_own_loads = not loads and str(file) != STANDARD_OUTPUT and has_own_loads(source)
@@ -132,7 +136,9 @@ def import_estate(
     from cluster.files.importers.trace_draft import draft, is_trace_set
     from cluster.files.tables import Notation
 
-    if source.exists() and not is_export(source) and is_trace_set(source):
+    with _remedies(source, file, encoding):
+        has_traces = source.exists() and not is_export(source) and is_trace_set(source, encoding)
+    if has_traces:
         if cluster:
             raise InvalidInput("--cluster: traces don't contain clusters; remove this option")
         if table or replication:
@@ -143,8 +149,8 @@ def import_estate(
             )
         if loads:
             raise _without_hosts(source, file)
-        with _loads_recognised(source, file):
-            made = draft(source, file, platform or NO_PLATFORM)
+        with _remedies(source, file, encoding):
+            made = draft(source, file, platform or NO_PLATFORM, encoding)
         _write(file, made.text, force=force)
         facts = {"platform": platform or NO_PLATFORM, "timers": made.timers}
         document = {"notes": list(made.summary), "assumptions": list(made.assumptions), **facts}
@@ -158,7 +164,7 @@ def import_estate(
         notation = Notation.named(encoding, decimal_mark, date_order)
         folder = file.with_name(f"{file.stem}-loads")
         measured = LoadFiles(loads, folder, load_unit, notation, are_optional=uses_own_loads)
-    with _loads_recognised(source, file):
+    with _remedies(source, file, encoding):
         imported = import_export(
             source,
             table or (),
@@ -199,14 +205,16 @@ def _report_inventory(file: Path, json: bool, imported: Imported, *, given: Sequ
 
 
 @contextmanager
-def _loads_recognised(source: Path, file: Path) -> Iterator[None]:
-    """Name the right command where ``source`` has loads, and is no inventory."""
+def _remedies(source: Path, file: Path, encoding: str | None) -> Iterator[None]:
+    """Name the option for a wrong encoding, and the right command if ``source`` only has loads."""
     try:
         yield
+    except WrongEncoding as error:
+        raise InvalidInput(f"{error}, or name its encoding with --encoding") from None
     except InvalidInput:
         from cluster.files.importers.loads.files import are_loads_alone
 
-        if source.exists() and are_loads_alone(source):
+        if source.exists() and are_loads_alone(source, encoding):
             raise _without_hosts(source, file) from None
         raise
 

@@ -20,10 +20,10 @@ from cluster.studies.overview_phrases import doubts_on_room, findings_on_failure
 from cluster.studies.storage_notes import blocking_racks
 from fusion.base.shared_reasons import sentences
 from fusion.errors import InvalidInput
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
 from fusion.unknowns.replica_rules import explain_missing_rule, hosts_without_copy
 from fusion.unknowns.sentences import unknown_sentences
-from fusion.unknowns.spec import UnknownKind
 from fusion.unknowns.uncounted_memory import MeasuredRoom
 
 _NOTHING = "every running VM has HA, and every cluster has the capacity to survive a host failure"

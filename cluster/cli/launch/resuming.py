@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from cluster.cli.terminal import output
+from cluster.files.saved_states.folder import read_manifest
+from cluster.live.resume.places import is_kept, states_of
 from cluster.live.run.ending import end_of
-from cluster.live.run.launch_record import launch_record
+from cluster.live.run.launch_record import LaunchRecord, launch_record
 from cluster.live.run.run_folder import last_launched
 from cluster.live.run.run_state import SIMULATED, RunState
 from cluster.live.run.site_record import other_site
 from cluster.system import shell
-from fusion.errors import InvalidInput
+from fusion.errors import InvalidInput, Refused
 from fusion.units import format_duration
 
 
@@ -37,11 +41,28 @@ def report_origin(run: RunState) -> dict[str, Any]:
     record = launch_record(folder)
     if not record.resumed_from:
         _name_crashed_run(run)
+        _name_kept_state(run, record)
         return {"resumed_from": None, "resumed_at_s": None}
     output.note(f"resumed from {record.resumed_from} at {format_duration(record.began_s)}")
     for warning in record.warnings:
         output.warning(warning)
     return {"resumed_from": record.resumed_from, "resumed_at_s": record.began_s}
+
+
+def _name_kept_state(run: RunState, record: LaunchRecord) -> None:
+    """Name the last state that ``down --keep`` has saved, if possible one of the launched file."""
+
+    def rank(state: Path) -> tuple[bool, float]:
+        files: Iterable[str] = ()
+        with suppress(Refused):
+            files = read_manifest(state).launch.source
+        return [*files][:1] == [*record.inputs.source][:1], state.stat().st_mtime
+
+    if state := max(filter(is_kept, states_of(run.datacenter)), key=rank, default=None):
+        output.note(
+            f"this launch starts from the file; to resume the saved state instead: fusion down -d "
+            f"{run.datacenter}; {resume_command(run)} --state {state.name}"
+        )
 
 
 def _name_crashed_run(run: RunState) -> None:

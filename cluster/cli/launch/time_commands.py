@@ -70,7 +70,7 @@ def advance(
             metavar="DURATION", help="Emulated time to advance by, such as 90s, 30m or 6h."
         ),
     ],
-    skip_quiet: SkipQuiet = False,
+    skip_quiet: SkipQuiet = True,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:

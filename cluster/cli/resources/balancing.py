@@ -15,8 +15,8 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import TasksFailed
 from cluster.cli.terminal.options import DatacenterName, InCluster, Json, NoWait
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.switched_off import drs_off_phrase
+from fusion.settings.balancing import Automation
 from fusion.units import format_count, format_duration, format_percent
 
 balancing = typer.Typer(

@@ -1,4 +1,4 @@
-"""``host crash``: a cut of power that the VRM has to detect."""
+"""``host crash``: a shortcut for the fault ``host_crash``."""
 
 from __future__ import annotations
 
@@ -18,16 +18,15 @@ def crash(
 ) -> None:
     """Crash hosts to test HA: cut their power and let the VRM detect the failure.
 
-    They stay off until you run 'fusion chaos heal' or 'fusion host on'. For a crash that is healed
-    after a set time, use 'fusion chaos inject host_crash'.
+    Each host gets a host_crash fault, and stays off until you run 'fusion chaos heal' or 'fusion
+    host on'. For a crash that is healed after a set time, use 'fusion chaos inject host_crash'.
     """
-    from cluster.api.operations.crashes import crash_host
-    from cluster.api.operations.faults import check_hosts
+    from cluster.api.operations.faults import check_hosts, crash_host
 
     async def cut_power() -> None:
         async with opened(find_living(datacenter)) as connection:
             for name in await check_hosts(connection, names):
-                await crash_host(connection, name)
-                print(f"{name}: power cut; the VRM was not notified")
+                fault = await crash_host(connection, name)
+                print(f"{name}: power cut; the VRM was not notified ({fault.name})")
 
     asyncio.run(cut_power())

@@ -15,7 +15,7 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.rpc.balancing import rule_from_message
-from fusion.policy.balancing.settings import Across
+from fusion.settings.balancing import Across
 
 rules = typer.Typer(
     help="Manage affinity and anti-affinity rules for VMs and hosts.", no_args_is_help=True

@@ -19,7 +19,6 @@ from cluster.cli.terminal.health import outage_lines, print_lines
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.availability.assumed_values import has_objective
 from fusion.availability.services.error_budget import format_budget
-from fusion.availability.services.spec import format_group
 from fusion.health.accounts.documents import account_to_json
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.health.accounts.words import (
@@ -30,6 +29,7 @@ from fusion.health.accounts.words import (
     main_phase,
     recovery_estimate,
 )
+from fusion.settings.services import format_group
 from fusion.units import format_count, format_duration
 
 services = typer.Typer(

@@ -14,7 +14,7 @@ from cluster.cli.resources.vms import Vms
 from cluster.cli.terminal.options import percentage
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.cli.terminal.vm_orders import submit_orders
-from fusion.hosts.devices.cards import VnicKind
+from fusion.settings.vnics import VnicKind
 
 vm_hot_plug = typer.Typer()
 

@@ -25,7 +25,7 @@ from cluster.cli.terminal.submission import (
 )
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import InvalidInput, NotFound
-from fusion.migration.settings import Compression, NoConvergence
+from fusion.settings.migration import Compression, NoConvergence
 
 vm_migration = typer.Typer()
 

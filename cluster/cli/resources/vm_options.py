@@ -22,10 +22,10 @@ from cluster.api.operations.vm_settings import (
 )
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import percentage
-from fusion.hosts.devices.disks import DiskDevice
-from fusion.policy.hibernation_plan import WakeOnRequest
+from fusion.settings.disk_devices import DiskDevice
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.hibernation import WakeOnRequest
 from fusion.spec import SHARES_PER_VCPU
-from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 AtRestart = Annotated[
     bool,
@@ -122,7 +122,7 @@ class CommonOptions:
         str | None,
         typer.Option(
             metavar="TIME",
-            help="How long the guest can survive without storage, such as 180s; or 'none'.",
+            help="How long the guest can survive without storage, such as 180s; or 'never'.",
         ),
     ] = None
     ha: Annotated[
@@ -212,7 +212,7 @@ class CreateOptions:
         typer.Option(
             metavar="SIZE",
             help="Memory in use by the guest, such as 3GiB or 80%. Default: the profile's value, "
-            "or half if there is no profile.",
+            "or else 80% (half with platform none).",
         ),
     ] = None
     memory_profile: Annotated[
@@ -220,7 +220,7 @@ class CreateOptions:
         typer.Option(
             metavar="PROFILE",
             help="Memory contents and write rates: a packaged profile such as database, or one "
-            "from the datacenter file. Default: none, so the guest doesn't write to memory.",
+            "from the datacenter file. Default: idle-linux (no writes with platform none).",
         ),
     ] = None
     percent: Annotated[
@@ -231,8 +231,13 @@ class CreateOptions:
             help="Guest CPU load, as a percentage of its vCPUs.",
         ),
     ] = 10.0
-    boot: Annotated[str, typer.Option(metavar="TIME", help="Guest boot time.")] = "10s"
-    shutdown: Annotated[str, typer.Option(metavar="TIME", help="Guest shutdown time.")] = "5s"
+    boot: Annotated[
+        str | None, typer.Option(metavar="TIME", help="Guest boot time. Default: the platform's.")
+    ] = None
+    shutdown: Annotated[
+        str | None,
+        typer.Option(metavar="TIME", help="Guest shutdown time. Default: the platform's."),
+    ] = None
 
 
 @dataclass(frozen=True)

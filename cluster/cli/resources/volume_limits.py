@@ -14,7 +14,7 @@ from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.submission import SubmitOptions, submits_tasks
 from cluster.rpc.convert import qos_from_message
 from cluster.rpc.v1 import volumes_pb2 as pb
-from fusion.storage.load_spec import DISK_PROFILES
+from fusion.settings.disk_loads import DISK_PROFILES
 from fusion.storage.volume_audit import limits_text
 
 

@@ -86,7 +86,7 @@ def sim(
             "everything: all kinds, at both sites. Default: a general mix.",
         ),
     ] = None,
-    skip_quiet: SkipQuiet = False,
+    skip_quiet: SkipQuiet = True,
     jobs: SeedJobs = None,
     ray_address: RayAddress = None,
     log: Annotated[bool, typer.Option("--log", help="Print every event in the run.")] = False,
@@ -168,7 +168,7 @@ class RunArguments:
     automations: Automations
     policy: str | None
     datasets: Path | None
-    skips_quiet: bool = False
+    skips_quiet: bool = True
     platform: str | None = None
 
     def request(self, seed: int | None) -> RunRequest:
@@ -235,8 +235,8 @@ class RunArguments:
             words += ["--orders", self.orders]
         if self.orders_for is not None:
             words += ["--orders-for", self.orders_for]
-        if self.skips_quiet:
-            words += ["--skip-quiet"]
+        if not self.skips_quiet:
+            words += ["--exact"]
         if self.platform is not None:
             words += ["--platform", self.platform]
         words += self.automations.words()
@@ -248,10 +248,8 @@ class RunArguments:
 
 
 def _warn_of_short_time(request: RunRequest) -> None:
-    """Warn if the run is too short for faults or operations. Raises ``FusionError`` for faults
-    that cannot be drawn.
-    """
-    from cluster.simulated.runs.disturbances import orders_until_s, schedule_of
+    """Warn if the run is too short for faults. Raises ``FusionError`` if none can be drawn."""
+    from cluster.simulated.runs.disturbances import schedule_of
 
     plan = request.datacenter.faults
     schedule_of(request)
@@ -259,15 +257,6 @@ def _warn_of_short_time(request: RunRequest) -> None:
         rest = format_duration(plan.heal_s)
         output.warning(
             f"--for: too short for faults, because the last {rest} of a run is reserved for "
-            "recovery"
-        )
-    options = ["--orders"] if request.orders_every_s is not None else []
-    options += ["--faults aimed"] if request.aimed_faults else []
-    if options and orders_until_s(request) <= 0:
-        rest = format_duration(request.for_s - orders_until_s(request))
-        what = " and ".join(options)
-        output.warning(
-            f"--for: too short for {what}, because the last {rest} of a run is reserved for "
             "recovery"
         )
 

@@ -8,7 +8,6 @@ from math import isfinite
 from pathlib import Path
 from typing import Any
 
-from cluster.api.writable_places import check_folder
 from cluster.cli.study.arguments import StudyArguments
 from cluster.cli.study.basis import basis_text
 from cluster.cli.study.conditions import (
@@ -23,11 +22,13 @@ from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.dropped import dropped_document, dropped_text
 from cluster.cli.terminal.exits import ExitCode
+from cluster.cli.terminal.output_folders import claim_folder
 from cluster.cli.terminal.result_files import deliver_verdict
 from cluster.cli.terminal.short_names import show_hosts_of, shown_hosts
 from cluster.cli.terminal.text import paragraph, table_width
 from cluster.files.datacenter.carried import Dropped
-from cluster.files.output_files import write_text
+from cluster.files.output_files import write_output
+from cluster.files.reports import names
 from cluster.files.reports.page import without_shared_domain
 from cluster.studies.basis import basis_of
 from cluster.studies.estates import load_site
@@ -85,7 +86,7 @@ def answer(arguments: StudyArguments) -> int:
         )
     monthly = 0.0 if arguments.grow is None else parse_growth(arguments.grow)
     waves = 1 if arguments.waves is None else parse_waves(arguments.waves)
-    check_folder(arguments.report, "--report")
+    claim_folder(arguments.report, "--report", names.RELOCATION)
     until_s = arguments.until_s
     present, here, old_file = load_site(arguments.source, arguments.datasets)
     platform, there, new_file = load_site(arguments.into, arguments.datasets)
@@ -132,7 +133,7 @@ def answer(arguments: StudyArguments) -> int:
         page = relocation_page(
             found, tolerated, limits, arguments.command(), versions, basis=basis, dropped=dropped
         )
-        write_text(folder / "report.html", without_shared_domain(page, shown_hosts()))
+        write_output(folder / "report.html", without_shared_domain(page, shown_hosts()))
         write_relocation(found, after, folder)
         if not arguments.json:
             print(f"\nreport: {folder / 'report.html'}")

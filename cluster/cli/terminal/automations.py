@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from cluster.cli.terminal.options import BALANCING, POWER_MANAGEMENT
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
 from fusion.spec import Datacenter
 
 

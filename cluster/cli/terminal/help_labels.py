@@ -16,20 +16,12 @@ def usage_name(argument: Any) -> str:
     return name if argument.required or name.startswith("[") else f"[{name}]"
 
 
-def label_parameters(command: Any, parent: typer.Context | None = None) -> None:
-    """Replace typer's labels in ``command`` and its subcommands.
-
-    Typer writes ``{VM...}...``, and ``--force <bool>`` for a flag that takes no value.
-    """
-    # The --help option is created on first use, with the names that a context has inherited.
-    context = typer.Context(command, parent, **command.context_settings)
-    for parameter in command.get_params(context):
-        if parameter.param_type_name == "argument":
-            parameter.get_usage_pieces = partial(_usage_pieces, parameter)
-        elif parameter.is_flag:
-            parameter.metavar = ""
-    for each in getattr(command, "commands", {}).values():
-        label_parameters(each, context)
+def label_parameter(parameter: Any) -> None:
+    """Replace typer's labels: ``{VM...}...``, and ``--force <bool>`` for a flag without a value."""
+    if parameter.param_type_name == "argument":
+        parameter.get_usage_pieces = partial(_usage_pieces, parameter)
+    elif parameter.is_flag:
+        parameter.metavar = ""
 
 
 def _usage_pieces(argument: Any, _: typer.Context) -> list[str]:

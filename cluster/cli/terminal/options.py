@@ -7,8 +7,8 @@ from typing import Annotated
 
 import typer
 
-from fusion.availability.platforms import platform_named
 from fusion.errors import InvalidInput
+from fusion.settings.platforms import platform_named
 from fusion.units import (
     parse_percent,
 )
@@ -102,9 +102,9 @@ Policy = Annotated[
 ]
 
 
-def _platform(written: str) -> str:
+def _platform(written: str | None) -> str | None:
     try:
-        return platform_named(written)
+        return None if written is None else platform_named(written)
     except InvalidInput as problem:
         raise typer.BadParameter(str(problem)) from None
 
@@ -114,9 +114,9 @@ PlatformName = Annotated[
     typer.Option(
         "--platform",
         metavar="NAME",
-        parser=_platform,
+        callback=_platform,
         help="Use this platform's timers and failure handling instead of the file's: vsphere, "
-        "proxmox, fusioncompute, or none for the emulator's own.",
+        "proxmox, fusioncompute, or none for quick demo timers.",
     ),
 ]
 
@@ -155,7 +155,9 @@ def percentage(written: str | float) -> float:
 SkipQuiet = Annotated[
     bool,
     typer.Option(
-        "--skip-quiet", help="Skip periods in which nothing happens; see 'fusion docs quiet-time'."
+        "--skip-quiet/--exact",
+        help="Skip periods in which nothing happens (the default), or simulate every second; see "
+        "'fusion docs quiet-time'.",
     ),
 ]
 

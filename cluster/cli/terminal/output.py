@@ -12,7 +12,7 @@ from cluster.cli.terminal.exits import PlanRefused, TasksFailed, kind_of
 from cluster.cli.terminal.short_names import verbatim
 from cluster.cli.terminal.text import error_width, terminal_width, wrapped
 from fusion.base.retention import KEPT_RECORDS
-from fusion.errors import FusionError
+from fusion.errors import FusionError, without_commands
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -104,7 +104,7 @@ def painted(text: str, colour: str, stream: Any) -> str:
 
 def error_document(problem: FusionError) -> dict[str, Any]:
     """Return the JSON document of a command that failed."""
-    body: dict[str, Any] = {"message": str(problem), "kind": kind_of(problem)}
+    body: dict[str, Any] = {"message": without_commands(str(problem)), "kind": kind_of(problem)}
     mistakes = getattr(problem, "mistakes", None)
     if mistakes:
         body["mistakes"] = list(mistakes)

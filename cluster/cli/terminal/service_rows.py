@@ -8,8 +8,8 @@ from cluster.api.operations.services import state_of
 from cluster.cli.terminal.columns import Column
 from cluster.rpc.v1 import services_pb2 as pb
 from fusion.availability.services.error_budget import error_budget, format_budget
-from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
+from fusion.settings.services import format_group
 from fusion.units import format_duration
 
 #: VMs without answers that a row names.

@@ -7,15 +7,17 @@ is written past that, by ``verbatim``.
 
 from __future__ import annotations
 
+import json
 import re
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
 from dataclasses import dataclass
 from functools import cache
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from fusion.base.host_names import HostNames, domain_of
+from fusion.base.host_names import HostNames
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
@@ -100,16 +102,11 @@ def shown_hosts() -> HostNames:
 
 def names_of_run(datacenter: str | None) -> HostNames:
     """Return the names of the running ``datacenter``, or of the only one; none if it is unknown."""
+    from cluster.live.run.run_folder import SHOWN_NAMES_FILE
     from cluster.live.run.run_state import find
 
-    with suppress(FusionError, OSError):
-        run = find(datacenter)
-        if any(map(domain_of, run.addresses)):
-            # Only then is it worth the time to load the whole datacenter.
-            from cluster.api.worlds.run_deployment import RunDeployment
-            from fusion.hosts.shown_names import shown_names
-
-            return shown_names(RunDeployment(run).spec())
+    with suppress(FusionError, OSError, ValueError):
+        return HostNames(*json.loads(Path(find(datacenter).folder, SHOWN_NAMES_FILE).read_bytes()))
     return HostNames()
 
 

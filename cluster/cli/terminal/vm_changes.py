@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.hosts.gpus.spec import gpu_text
+from fusion.settings.gpus import gpu_text
 from fusion.units import format_count, format_size
 
 

@@ -15,9 +15,9 @@ from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, VNIC_KIND_OF
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.hosts.numa.rules import numa_text
-from fusion.policy.hibernation_plan import format_plan
+from fusion.settings.guest_faults import GuestFault
+from fusion.settings.hibernation import format_plan
 from fusion.units import format_count, format_duration, format_mhz, format_size
-from fusion.vms.guest_faults.faults import GuestFault
 
 
 def _cpu_used(vm: vrm.Vm) -> str:

@@ -4,8 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from cluster.files.datacenter.expansion.migration_expansion import link_bps
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
-from cluster.files.datacenter.schema.host_schema import DEFAULT_LINK_BPS, DEFAULT_MHZ
+from cluster.files.datacenter.schema.host_schema import (
+    DEFAULT_LINK_BPS,
+    DEFAULT_MHZ,
+    DEFAULT_MIGRATION_BPS,
+    HostGroup,
+)
 from fusion.base.names import some_of
 from fusion.units import format_mhz, format_rate
 
@@ -24,9 +30,24 @@ def assumptions(hosts: Sequence[HostPlan], vms: Sequence[VmPlan]) -> Iterator[st
             "of the slowest host in the cluster"
         )
     with_cards = [plan for plan in hosts if "nics" in plan.group.given]
-    if plans := [it for it in with_cards if any("link" not in nic.given for nic in it.group.nics)]:
+    if plans := [it for it in with_cards if _assumes_a_link(it.group)]:
         speed = format_rate(DEFAULT_LINK_BPS)
         yield f"link isn't set for NICs on {_named(plans)}; assuming {speed}"
+    if plans := [it for it in with_cards if not _states_migration_speed(it.group)]:
+        speed = format_rate(DEFAULT_MIGRATION_BPS)
+        yield (
+            f"no NIC on {_named(plans)} has planes: [migration]; assuming a separate {speed} "
+            "migration network"
+        )
+
+
+def _assumes_a_link(group: HostGroup) -> bool:
+    unstated = (nic for nic in group.nics if "link" not in nic.given)
+    return any(link_bps(nic, group) == DEFAULT_LINK_BPS for nic in unstated)
+
+
+def _states_migration_speed(group: HostGroup) -> bool:
+    return bool(group.migration_network) or any(nic.carries_migrations for nic in group.nics)
 
 
 def _named(plans: Sequence[HostPlan | VmPlan]) -> str:

@@ -17,17 +17,25 @@ from cluster.files.datacenter.checks.platform_checks import (
     short_lease,
     why_no_steps,
 )
+from cluster.files.datacenter.chosen_values import ChosenValues
 from cluster.files.datacenter.expansion.expansion import cluster_of
 from cluster.files.datacenter.expansion.platform_expansion import (
     guest_fault_response,
     with_platform,
 )
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
+from cluster.files.datacenter.schema.migration_schema import UNLIMITED
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.availability.assumed_values import has_usual_takeover, usual_takeover_s
+from fusion.availability.guest_clusters.spec import DEMO_TAKEOVER_S
 from fusion.hosts.chassis import with_separable_hosts
+from fusion.hosts.memory.profiles import PROFILES
 from fusion.policy.memory_settings import memory_limit_share, ratio_of
-from fusion.spec import ClusterSpec, Datacenter, HostSpec, PlannedVm
+from fusion.settings.guest_defaults import DEFAULT_PROFILE, guest_defaults
+from fusion.settings.platforms import ARRAY_BOOT_KEY, default_s
+from fusion.settings.services import ServiceSpec
+from fusion.spec import ArraySpec, ClusterSpec, Datacenter, HostSpec, PlannedVm, VmSpec
 
 #: Values by the paths of their keys, in the form of a file.
 _Keys = Mapping[str, Any]
@@ -38,7 +46,7 @@ _RESTART_RATIO = f"{_OVERCOMMIT}.restart_ratio"
 #: Fields of a cluster that depend on the platform.
 _OF_CLUSTER = (
     *("restarts_per_host", "isolation_delay_s", "storage_fault_delay_s", "unprotected_vms"),
-    *("quorum", "memory_overcommit", "memory_ratio", "restart_ratio"),
+    *("quorum", "memory_overcommit", "memory_ratio", "restart_ratio", "counts_used_memory"),
     *("restart_timeout_s", "autostart_timeout_s", "shutdown_policy"),
 )
 
@@ -47,39 +55,57 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
     """Return ``site`` and its second site on ``platform``. Raises ``DatacenterFileError``."""
     if (second := site.second_site) is not None:
         second = replace(second, datacenter=on_platform(second.datacenter, platform))
-    written = frozenset(site.written_keys)
-    own = own_site_keys(site)
-    old, new = _file(site, site.platform, own), _file(site, platform, own)
+    new = _file(site, platform, own_site_keys(site))
+    chosen = ChosenValues(site)
     clusters = {each.name: _cluster(site, each, platform) for each in site.clusters}
 
     def host(spec: HostSpec) -> HostSpec:
         cluster = clusters[spec.cluster]
-        stays = f"hosts.{spec.name}.boot" in written or spec.boot_s != old.hosts[0].boot
         usable = memory_limit_share(spec, cluster)
-        return replace(
-            spec,
-            boot_s=spec.boot_s if stays else new.hosts[0].boot,
-            restart_ratio=cluster.restart_ratio * usable,
-        )
+        boot_s = chosen.of_host(spec).get("boot", new.hosts[0].boot)
+        return replace(spec, boot_s=boot_s, restart_ratio=cluster.restart_ratio * usable)
 
     def vm(planned: PlannedVm) -> PlannedVm:
-        spec = planned.spec
-        if f"vms.{spec.name}.on_guest_fault" in written or spec.on_guest_fault != usual:
-            return planned
-        return replace(planned, spec=replace(spec, on_guest_fault=response))
+        spec = _vm(planned.spec, chosen, platform).in_cluster(clusters[planned.spec.cluster])
+        return replace(planned, spec=spec)
 
-    usual, response = guest_fault_response(old), guest_fault_response(new)
+    def array(spec: ArraySpec) -> ArraySpec:
+        if spec.on_hosts or chosen.of_array(spec):
+            return spec
+        boot_s = default_s(platform, ARRAY_BOOT_KEY)
+        return replace(spec, boot_s=boot_s, boots_after_crash=not boot_s)
+
+    takeover_s = default_s(platform, "guest_clusters.takeover", DEMO_TAKEOVER_S)
+    guest_clusters = tuple(
+        replace(each, takeover_s=chosen.of_guest_cluster(each).get("takeover", takeover_s))
+        for each in site.guest_clusters
+    )
+
+    def service(spec: ServiceSpec) -> ServiceSpec:
+        groups = [
+            replace(group, takeover_s=usual_takeover_s(group, platform, guest_clusters))
+            if has_usual_takeover(site, spec, row)
+            else group
+            for row, group in enumerate(spec.groups)
+        ]
+        count = len(spec.needs)
+        return replace(spec, needs=tuple(groups[:count]), wants=tuple(groups[count:]))
+
     lease_s, renewal_s = lease_and_renewal_s(new)
     changed = replace(
         site.with_hosts(map(host, site.hosts)),
         platform=platform,
         clusters=tuple(clusters.values()),
         vms=tuple(map(vm, site.vms)),
+        arrays=tuple(map(array, site.arrays)),
+        guest_clusters=guest_clusters,
+        services=tuple(map(service, site.services)),
         heartbeat_misses=new.heartbeat.misses,
         lease_s=lease_s,
         renewal_s=renewal_s,
         manager=replace(site.manager, needed_for_ha=new.vrm.needed_for_ha),
-        on_guest_fault=response,
+        on_guest_fault=guest_fault_response(platform),
+        guest_defaults=guest_defaults(platform),
         second_site=second,
     )
     if mistakes := list(_mistakes(changed)):
@@ -114,6 +140,26 @@ def as_tree(keys: _Keys) -> dict[str, Any]:
     return tree
 
 
+def _vm(spec: VmSpec, chosen: ChosenValues, platform: str) -> VmSpec:
+    """Return a VM with the defaults of ``platform`` for the keys that it has not set."""
+    own, usual = chosen.of_vm(spec), guest_defaults(platform)
+    memory = spec.memory
+    if "memory_used" not in own:
+        has_profile = "memory_profile" in own
+        raw = replace(memory, has_memory_used=False)
+        memory = raw if has_profile else PROFILES[DEFAULT_PROFILE].of(spec.memory_bytes)
+        memory = usual.with_use(memory, spec.memory_bytes, has_profile=has_profile)
+    has_timeout = "disk_timeout" in own or spec.name in chosen.with_programs
+    return replace(
+        spec,
+        boot_s=own.get("boot", usual.boot_s),
+        shutdown_s=own.get("shutdown", usual.shutdown_s),
+        disk_timeout_s=spec.disk_timeout_s if has_timeout else usual.disk_timeout_s,
+        on_guest_fault=own.get("on_guest_fault", guest_fault_response(platform)),
+        memory=memory,
+    )
+
+
 def _cluster(site: Datacenter, cluster: ClusterSpec, platform: str) -> ClusterSpec:
     """Return ``cluster`` with the defaults of ``platform`` for the keys that it has not set."""
     found = cluster_of(_file(site, platform, own_cluster_keys(site, cluster)).clusters[0])
@@ -121,10 +167,14 @@ def _cluster(site: Datacenter, cluster: ClusterSpec, platform: str) -> ClusterSp
         cluster.migration,
         compression=found.migration.compression,
         overhead_s=found.migration.overhead_s,
+        stream_bps=cluster.migration.stream_bps
+        if cluster.migration.rate
+        else found.migration.stream_bps,
     )
+    balancing = replace(cluster.balancing, interval_s=found.balancing.interval_s)
     admission = replace(cluster.admission, counts_reservations=found.admission.counts_reservations)
     fields = {name: getattr(found, name) for name in _OF_CLUSTER}
-    return replace(cluster, migration=migration, admission=admission, **fields)
+    return replace(cluster, migration=migration, balancing=balancing, admission=admission, **fields)
 
 
 def _own_keys(site: Datacenter, keys: _Keys, written: Collection[str]) -> _Keys:
@@ -165,6 +215,8 @@ def _cluster_keys(cluster: ClusterSpec) -> _Keys:
         "clusters.admission_counts": cluster.admission.counts,
         "clusters.migration.compression": cluster.migration.compression.value,
         "clusters.migration.overhead": cluster.migration.overhead_s,
+        "clusters.migration.stream": cluster.migration.stream_bps or UNLIMITED,
+        "clusters.drs.interval": cluster.balancing.interval_s,
         "clusters.quorum": quorum is not None
         and {"watchdog": quorum.watchdog_s, "arbiter": quorum.arbiter},
         _OVERCOMMIT: has_settings and {"ratio": ratio_of(cluster), "counts": counts},

@@ -8,9 +8,9 @@ from dataclasses import replace
 from typing import Any
 
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
-from fusion.availability.platforms import platform_named
 from fusion.availability.services.clients import with_service_clients
 from fusion.errors import InvalidInput
+from fusion.settings.platforms import platform_named
 from fusion.spec import Datacenter
 
 #: Beginning of these files, by which they are told from those that people write.
@@ -20,11 +20,12 @@ _BEGINNING = '{"resolved":'
 _ALLOWED: tuple[tuple[str, object], ...] = (("clients", []), ("hosts_per_actor", 1))
 
 
-def resolved_text(datacenter: Datacenter) -> str:
+def resolved_text(datacenter: Datacenter, *, with_secrets: bool = True) -> str:
     """Return ``datacenter`` as a file that ``load`` reads."""
     from cluster.files.datacenter_json import to_json
 
-    facts = json.dumps(to_json(datacenter, with_programs=True), ensure_ascii=False, allow_nan=False)
+    tree = to_json(datacenter, with_secrets=with_secrets)
+    facts = json.dumps(tree, ensure_ascii=False, allow_nan=False)
     return f"{_BEGINNING} {facts}}}\n"
 
 

@@ -11,7 +11,7 @@ from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter.schema.site_schema import SecondSite, SiteGroup
 from fusion.availability import sites as spec
 from fusion.availability.guest_clusters.spec import without_guest_clusters
-from fusion.networks.traffic.specification import Traffic
+from fusion.settings.traffic import Traffic
 from fusion.spec import Datacenter
 
 #: Returns the datacenter of a file, and whether that names a second site too.

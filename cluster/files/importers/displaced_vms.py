@@ -10,8 +10,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import MOST_MEMORY_RATIO
-from fusion.unknowns.spec import UnknownKind
 
 
 def make_room(inventory: ImportedInventory, counted_bytes: Mapping[Vm, int]) -> None:

@@ -17,8 +17,8 @@ from cluster.files.importers.storage.space import fit_space
 from cluster.files.importers.storage.untyped import recognise_vsans
 from cluster.files.importers.storage.witnesses import leave_out_witnesses
 from fusion.base.plausible import GUEST_MEMORY
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import format_count, format_size
-from fusion.unknowns.spec import UnknownKind
 
 #: Volumes of one VM that the datacenter file allows.
 _MOST_VOLUMES = 64

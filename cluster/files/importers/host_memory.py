@@ -12,8 +12,8 @@ from itertools import chain
 
 from cluster.files.importers.inventory import Cluster, Host, ImportedInventory, Vm, counted
 from cluster.files.importers.migrations import states_used_memory
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import GIB, MIB, format_size
-from fusion.unknowns.spec import UnknownKind
 
 #: Hosts and VMs are measured at different instants, so finer steps would mean nothing.
 _STEP_BYTES = 128 * MIB

@@ -69,7 +69,7 @@ def import_export(
     path = source
     try:
         inventory = read_inventory(
-            source, encoding, None if replication is None else _jobs(replication)
+            source, encoding, None if replication is None else _jobs(replication, encoding)
         )
         if replication is not None and inventory.platform != "proxmox":
             raise InvalidInput(
@@ -120,11 +120,9 @@ def has_own_loads(source: Path) -> bool:
     return has_inventory(workbook) and has_loads_of_vms(workbook)
 
 
-def _jobs(path: Path) -> list[Job]:
+def _jobs(path: Path, encoding: str | None) -> list[Job]:
     try:
-        text = read_text(path, MAX_FILE_BYTES)
-    except InvalidInput as error:
-        raise InvalidInput(f"{path} {error}") from None
+        text = read_text(path, MAX_FILE_BYTES, encoding, str(path))
     except OSError as error:
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
     return read_jobs(text, path.name)

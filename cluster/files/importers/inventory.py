@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from fusion.availability.platforms import NO_PLATFORM
 from fusion.base.names import format_names
+from fusion.settings.platforms import NO_PLATFORM
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import format_count
-from fusion.unknowns.spec import UnknownKind
 
 if TYPE_CHECKING:
     from cluster.files.importers.storage_products import Product

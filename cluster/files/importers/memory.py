@@ -9,8 +9,8 @@ from cluster.files.importers.displaced_vms import make_room
 from cluster.files.importers.host_memory import fully_measured_hosts, set_host_memory
 from cluster.files.importers.inventory import Host, ImportedInventory, Vm
 from cluster.files.importers.migrations import fill_used_memory, states_used_memory
-from fusion.availability.platforms import limits_configured_memory
-from fusion.hosts.memory.spec import GuestMemory
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.platforms import limits_configured_memory
 from fusion.spec import LEAST_RESERVATION, MOST_MEMORY_RATIO, Constant, CpuQos, VmSpec
 
 

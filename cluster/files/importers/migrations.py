@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from cluster.files.datacenter.schema.host_schema import DEFAULT_MIGRATION_BPS
-from cluster.files.datacenter.schema.migration_schema import Migration
-from cluster.files.datacenter.schema.vm_schema import DEFAULT_PROFILE
+from cluster.files.datacenter.schema.migration_schema import UNLIMITED, Migration
 from cluster.files.importers.inventory import Host, ImportedInventory, Vm
-from cluster.files.importers.platforms import default_of
+from fusion.settings.guest_defaults import DEFAULT_PROFILE
+from fusion.settings.platforms import default_of
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import format_rate
-from fusion.unknowns.spec import UnknownKind
 
 #: Share of an overcommitted host that its VMs are assumed to fill. A fuller one would take memory
 #: from its guests, for which the export has no evidence.
@@ -71,13 +71,15 @@ def assume_migrations(inventory: ImportedInventory) -> None:
 
 def migration_assumptions(platform: str) -> Iterator[tuple[str, str]]:
     """Yield sections of the file with a sentence on each. The line on timers has boot times."""
-    compression = default_of(platform, "clusters.migration.compression") or Migration.compression
-    overhead = default_of(platform, "clusters.migration.overhead") or "0s"
+    usual = {"stream": UNLIMITED, "compression": Migration.compression, "overhead": "0s"}
+    settings = ", ".join(
+        f"{key}: {default_of(platform, f'clusters.migration.{key}', otherwise)}"
+        for key, otherwise in usual.items()
+    )
     yield (
         "hosts",
         f"the migration network runs at {format_rate(DEFAULT_MIGRATION_BPS)} (migration_network), "
-        f"and a single migration can use all of it, with compression: {compression} and overhead: "
-        f"{overhead} (the cluster's migration key)",
+        f"and migrations have {settings} (the cluster's migration key)",
     )
     yield (
         "vms",

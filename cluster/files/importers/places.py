@@ -14,7 +14,7 @@ from fusion.base.host_names import AmbiguousHostError
 from fusion.base.names import closest
 from fusion.base.valid_names import usable
 from fusion.errors import InvalidInput
-from fusion.unknowns.spec import UnknownKind
+from fusion.settings.unknowns import UnknownKind
 
 _COLUMNS = Columns(
     names={

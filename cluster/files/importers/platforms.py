@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from cluster.files.importers.inventory import Cluster, ImportedInventory
-from fusion.availability.platforms import PLATFORMS
 from fusion.availability.timers import default_timers
 from fusion.policy.availability.quorum import least_hosts
+from fusion.settings.platforms import default_of
 from fusion.spec import Quorum
 
 
@@ -46,12 +46,6 @@ def timers(inventory: ImportedInventory) -> str:
     }
     changed = [key for key in differs if differs[key] and default_of(inventory.platform, key)]
     return default_timers(inventory.platform, changed)
-
-
-def default_of(name: str, key: str) -> object:
-    """Return the default of a platform for ``key``, or None."""
-    platform = PLATFORMS.get(name)
-    return platform.defaults[key].value if platform and key in platform.defaults else None
 
 
 def _votes(inventory: ImportedInventory) -> dict[Cluster, tuple[int, int]]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from fusion.hosts.compute.power_classes import is_class
-from fusion.policy.cpu_models import plain
+from fusion.hosts.cpu_models import plain
 
 #: Generations by the version of older Xeons, as in ``E5-2630 v3``, and by the second digit of
 #: scalable ones, as in ``Gold 6338``.

@@ -24,7 +24,7 @@ from cluster.files.importers.storage_products import CEPH
 from cluster.files.importers.tables import cells
 from fusion.base.names import some_of
 from fusion.errors import InvalidInput
-from fusion.unknowns.spec import UnknownKind
+from fusion.settings.unknowns import UnknownKind
 
 COMMAND = "pvesh get /cluster/resources --output-format json"
 

@@ -16,8 +16,8 @@ from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from cluster.files.importers.tables import cells
 from fusion.base.names import some_of
 from fusion.errors import InvalidInput
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import format_duration
-from fusion.unknowns.spec import UnknownKind
 
 COMMAND = "pvesh get /cluster/replication --output-format json"
 

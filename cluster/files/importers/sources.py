@@ -23,7 +23,7 @@ from cluster.files.importers.tables.archives import (
 from cluster.files.importers.tables.limits import MAX_FILE_BYTES
 from cluster.files.importers.tables.workbook import Workbook, is_workbook
 from cluster.files.importers.unknown_format import unknown_format
-from cluster.files.tables import beginning_of
+from cluster.files.text_encoding import WrongEncoding, marked_encoding
 from fusion.base.names import some_of
 from fusion.errors import InvalidInput
 
@@ -48,7 +48,7 @@ def read_inventory(
             f"{source} is only one of several sheets; specify the folder that contains all the "
             "exported CSV files"
         )
-    text = _text(source)
+    text = _text(source, encoding)
     if text.lstrip().startswith(_JSON) and _OF_PROXMOX.search(text):
         return read_resources(text, source.name, jobs)
     first = next((line.strip() for line in text.splitlines() if line.strip()), "")
@@ -87,16 +87,19 @@ def _read_archived_folder(
         try:
             inventory = read_folder(folder, encoding)
         except InvalidInput as error:
-            raise InvalidInput(str(error).replace(str(folder), str(source))) from None
+            error.args = (str(error).replace(str(folder), str(source)),)
+            raise
     inventory.omitted = [line.replace(str(folder), str(source)) for line in inventory.omitted]
     return inventory
 
 
-def _text(source: Path) -> str:
+def _text(source: Path, encoding: str | None) -> str:
     try:
-        return read_text(source, MAX_FILE_BYTES)
-    except InvalidInput as error:
-        may_be_json = beginning_of(source).lstrip("\0\ufeff \t\r\n").startswith(_JSON)
-        if may_be_json or source.stat().st_size > MAX_FILE_BYTES:
-            raise InvalidInput(f"{source} {error}") from None
+        return read_text(source, MAX_FILE_BYTES, encoding, str(source))
+    except WrongEncoding:
+        raise
+    except InvalidInput:
+        with source.open("rb") as file:
+            if marked_encoding(file.read(4)) or source.stat().st_size > MAX_FILE_BYTES:
+                raise
         raise unknown_format(source, "it is neither a workbook nor UTF-8 text") from None

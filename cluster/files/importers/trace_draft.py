@@ -11,17 +11,18 @@ import numpy as np
 
 from cluster.files.datacenter.schema.values import MAX_COUNT
 from cluster.files.importers.migrations import migration_assumptions
+from cluster.files.text_encoding import WrongEncoding
 from cluster.files.traces.formats import Format, has_one_column, read, recognised, trace_files
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import CLIPPED, TracedVm, TraceSet
 from cluster.files.yaml_text import escaped, mapping, scalar, size
 from cluster.system.file_names import written_from
-from fusion.availability.platforms import NO_PLATFORM
 from fusion.availability.timers import default_timers
 from fusion.base.valid_names import NAME
 from fusion.errors import InvalidInput
 from fusion.hosts.automatic_packing import PROCESSES
 from fusion.hosts.compute.power_classes import assumed_watts
+from fusion.settings.platforms import NO_PLATFORM
 from fusion.spec import Dom0
 from fusion.units import GIB, format_count, format_size
 
@@ -61,29 +62,36 @@ class Peak:
     memory_bytes: int
 
 
-def is_trace_set(path: Path) -> bool:
-    """Return whether ``path`` is a file or folder of traces, or a folder of such folders."""
+def is_trace_set(path: Path, encoding: str | None = None) -> bool:
+    """Return whether ``path`` is a file or folder of traces, or a folder of such folders.
+
+    Raises ``WrongEncoding`` if that depends on text that can't be decoded.
+    """
     try:
-        if recognised(path) is not Format.PLANETLAB:
+        if recognised(path, encoding) is not Format.PLANETLAB:
             return True
         files = trace_files(path)
-    except InvalidInput:  # no text, or several folders
+    except InvalidInput as error:  # no text, or several folders
+        if isinstance(error, WrongEncoding):
+            raise
         folders = sorted(filter(Path.is_dir, path.iterdir()), key=str) if path.is_dir() else ()
-        return any(map(is_trace_set, folders))
-    return path.is_dir() and bool(files) and has_one_column(files[0])
+        return any(is_trace_set(folder, encoding) for folder in folders)
+    return path.is_dir() and bool(files) and has_one_column(files[0], encoding)
 
 
-def draft(path: Path, target: Path, platform: str = NO_PLATFORM) -> Draft:
+def draft(
+    path: Path, target: Path, platform: str = NO_PLATFORM, encoding: str | None = None
+) -> Draft:
     """Return a datacenter file for the traces at ``path``, to be written to ``target``.
 
     Raises ``InvalidInput`` if they cannot be read.
     """
-    form = recognised(path)
+    form = recognised(path, encoding)
     if form is Format.PLANETLAB:
         vms = [TracedVm(each.name) for each in trace_files(path)]
         found = TraceSet(tuple(vms[:MAX_COUNT]), 300.0)
     else:
-        found = read(path, str(path), form, Selection(MAX_COUNT), loaded=False)
+        found = read(path, str(path), form, Selection(MAX_COUNT), encoding=encoding, loaded=False)
     if not found.vms:
         raise InvalidInput(f"{path} doesn't contain any VMs")
     if 2 * found.corrections[CLIPPED] > sum(len(vm.percent) for vm in found.vms) > 0:
@@ -92,10 +100,10 @@ def draft(path: Path, target: Path, platform: str = NO_PLATFORM) -> Draft:
             "[MHz]"
         )
     peak = peak_of(found.vms)
-    text = "\n".join(_lines(path, target, form, found, peak, platform=platform)) + "\n"
+    lines = _lines(path, target, form, found, peak, platform=platform, encoding=encoding)
     changed = ("heartbeat.interval", "storage.lease") if platform == NO_PLATFORM else ()
     return Draft(
-        text,
+        "\n".join(lines) + "\n",
         (_summary(found, peak), *found.notes),
         default_timers(platform, changed),
         _assumptions(platform),
@@ -120,7 +128,14 @@ def peak_of(vms: Sequence[TracedVm]) -> Peak:
 
 
 def _lines(
-    path: Path, target: Path, form: Format, found: TraceSet, peak: Peak, *, platform: str
+    path: Path,
+    target: Path,
+    form: Format,
+    found: TraceSet,
+    peak: Peak,
+    *,
+    platform: str,
+    encoding: str | None,
 ) -> Iterator[str]:
     """Yield the lines of the file."""
     folder = written_from(target.absolute().parent, path.absolute())
@@ -129,10 +144,9 @@ def _lines(
     name = path.absolute().name.partition(".")[0]
     yield f"# Generated from the traces in {escaped(folder)}: {_summary(found, peak)}."
     yield f"datacenter: {scalar(name) if NAME.fullmatch(name) else 'traces'}"
-    if platform == NO_PLATFORM:
+    yield f"platform: {platform}  # see 'fusion docs platforms'"
+    if platform == NO_PLATFORM:  # rare heartbeats would stretch the timers of a real one
         yield f"heartbeat: {{interval: {HEARTBEAT_S}s}}  # shorter intervals slow down simulations"
-    else:  # rare heartbeats would stretch its timers
-        yield f"platform: {platform}"
     cores, memory_gib = _host(found.vms)
     hosts = _hosts(found.vms, peak, cores, memory_gib)
     if hosts > PROCESSES:
@@ -157,7 +171,9 @@ def _lines(
         )
     )
     count = len(found.vms)
-    load = (("kind", "traces"), ("folder", scalar(folder)), ("format", form.value))
+    load = [("kind", "traces"), ("folder", scalar(folder)), ("format", form.value)]
+    if encoding:
+        load.append(("encoding", scalar(encoding)))
     assumed = _assumed_size(found.vms)
     yield ""
     if assumed:

@@ -9,8 +9,8 @@ from collections.abc import Iterator, Set
 from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.importers.inventory import Entry, ImportedInventory
 from cluster.files.yaml_text import listing, mapping, scalar, size
-from fusion.availability.platforms import has_setting, needs_quorum
-from fusion.unknowns.spec import UnknownKind
+from fusion.settings.platforms import has_setting, needs_quorum
+from fusion.settings.unknowns import UnknownKind
 
 _WIDTH = 120
 _STORAGE_FAULT = "clusters.storage_fault"

@@ -24,6 +24,7 @@ from cluster.files.importers.unknowns import unknown_lines
 from cluster.files.yaml_text import comment, escaped, listing, mapping, scalar, size
 from fusion.errors import InvalidInput
 from fusion.hosts.automatic_packing import PROCESSES
+from fusion.settings.platforms import default_of
 from fusion.spec import SHARES_PER_VCPU
 
 
@@ -63,7 +64,7 @@ def _lines(inventory: ImportedInventory) -> Iterator[str]:
     several = len(inventory.clusters) > 1  # with one cluster, nothing has to name it
     yield from _section("clusters", inventory)
     for cluster in inventory.clusters:
-        yield f"  - {_cluster(cluster)}{comment(cluster.remarks)}"
+        yield f"  - {_cluster(cluster, inventory.platform)}{comment(cluster.remarks)}"
     if inventory.datastores:
         yield from _section("storage", inventory)
         yield from storage_lines(inventory)
@@ -93,7 +94,7 @@ def _assumptions(key: str, inventory: ImportedInventory) -> Iterator[str]:
             yield f"# Assumed: {escaped(sentence)}."
 
 
-def _cluster(cluster: Cluster) -> str:
+def _cluster(cluster: Cluster, platform: str) -> str:
     names = Counter[str]()
     return mapping(
         (
@@ -103,7 +104,7 @@ def _cluster(cluster: Cluster) -> str:
             ("drs", _automation(cluster.drs)),
             ("power_management", _automation(cluster.power_management)),
             ("isolation_response", "stop" if cluster.stops_isolated_vms else ""),
-            ("memory_overcommit", _overcommit(cluster)),
+            ("memory_overcommit", _overcommit(cluster, platform)),
             ("cpu_baseline", cluster.baseline),
             (
                 "rules",
@@ -113,8 +114,10 @@ def _cluster(cluster: Cluster) -> str:
     )
 
 
-def _overcommit(cluster: Cluster) -> str:
+def _overcommit(cluster: Cluster, platform: str) -> str:
     counts = "used" if cluster.counts_used_memory else ""
+    if not counts and default_of(platform, "clusters.memory_overcommit"):
+        counts = "configured"
     ratio = scalar(cluster.memory_ratio) if cluster.memory_ratio > 1 else ""
     return mapping([("counts", counts), ("ratio", ratio)]) if counts or ratio else ""
 

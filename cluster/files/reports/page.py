@@ -16,11 +16,6 @@ _NO_RESOURCES = "default-src 'none'; img-src data:;"
 _CODE = re.compile(r"(<style>.*?</style>|<script>.*?</script>)", re.DOTALL)
 
 
-def is_report(page: bytes) -> bool:
-    """Return whether ``page`` was made by ``document``."""
-    return _NO_RESOURCES.encode() in page[:200]
-
-
 def document(title: str, *content: Child, more_style: str = "") -> Markup:
     """Return a page with the style and script of all reports, and pictures that it contains. It
     loads nothing else.

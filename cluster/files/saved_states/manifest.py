@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import math
 import re
@@ -37,16 +38,20 @@ class LaunchInputs:
     options: LaunchOptions = LaunchOptions()
     source: Mapping[str, str] = field(default_factory=dict)  # the datacenter file, then its bases
     policies: Mapping[str, str] = field(default_factory=dict)
+    #: What it continues, the oldest first: names of runs, and the ``identity`` of states.
+    ancestors: tuple[str, ...] = ()
 
     @staticmethod
     def of(tree: Any) -> LaunchInputs:
         """Return the inputs in JSON. Raises ``ValueError``."""
         options = _value(tree, "options", dict)
+        ancestors = _value({"ancestors": ()} | tree, "ancestors", list | tuple)
         known = (each.name for each in fields(LaunchOptions) if each.name in options)
         return LaunchInputs(
             LaunchOptions(**{key: _value(options, key, bool) for key in known}),
             _digests(tree, "source"),
             _digests(tree, "policies"),
+            tuple(map(str, ancestors)),
         )
 
 
@@ -82,6 +87,12 @@ class Manifest:
     launch: LaunchInputs
     stores: Mapping[str, StoredFile]
     programs_sha256: str = ""  # of the folders of real programs, if there are any
+
+    @property
+    def identity(self) -> str:
+        """Differs between all states. Their instants need not, since a pause allows changes."""
+        digests = (file.sha256 for file in self.stores.values())
+        return hashlib.sha256(" ".join((self.saved_at, *digests)).encode()).hexdigest()[:16]
 
     def text(self) -> str:
         tree = {"format": FORMAT, **asdict(self), **asdict(self.moment)}

@@ -5,6 +5,7 @@
 #   fusion up balancing                              # then: fusion drs show, fusion drs history
 #   fusion sim balancing --for 24h                   # the whole day; add --drs off to compare
 datacenter: balancing
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 starts_at: 2026-03-02 08:00
 heartbeat: {interval: 10s}
 hosts_per_process: 4

@@ -4,6 +4,7 @@
 #
 #   fusion chaos run a-boot-storm-at-eight-oclock
 datacenter: boot-storm
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 starts_at: 2026-03-02 07:59
 hosts_per_process: 4
 

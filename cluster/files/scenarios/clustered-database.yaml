@@ -6,6 +6,7 @@
 #   fusion guest-cluster switch orders
 #   fusion client list --verify
 datacenter: clustered-database
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 
 hosts:
   - {name: "cna-{:02d}", count: 4, cores: 8, mhz: 2600, memory: 64GiB}

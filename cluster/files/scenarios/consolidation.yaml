@@ -3,6 +3,7 @@
 #
 #   fusion study consolidation --policy static --policy thr-mmt
 datacenter: consolidation
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 starts_at: 2026-03-02 00:00
 heartbeat: {interval: 10s}
 hosts_per_process: 15

@@ -3,6 +3,7 @@
 # reserved CPU, and builds are capped. Clients write to the ledgers on the web servers and databases
 # to measure the impact of a failure.
 datacenter: demo
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
 

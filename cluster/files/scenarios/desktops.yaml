@@ -5,6 +5,7 @@
 #   fusion up desktops
 #   fusion host memory cna-01
 datacenter: desktops
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 hosts_per_process: 5
 
 clusters:

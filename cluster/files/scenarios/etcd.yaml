@@ -1,6 +1,7 @@
 # Real programs: three unmodified etcd servers in three racks, and a client that writes to them.
 # Requires etcd, etcdctl and --run-programs; see 'fusion docs program-examples'.
 datacenter: etcd
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
 

@@ -3,6 +3,7 @@
 #   fusion chaos run a-datastore-is-emptied-under-load
 #   fusion up evacuation --detach; fusion datastore evacuate gold
 datacenter: evacuation
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 
 hosts:

@@ -3,6 +3,7 @@
 #
 #   fusion sim everything --for 10m --seeds 1..200 --orders 1s --orders-for everything
 datacenter: everything
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 vrm: {standby: true}
 clusters:
   - name: default

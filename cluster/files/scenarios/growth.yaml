@@ -4,6 +4,7 @@
 #   fusion chaos run a-datastore-fills-up-and-grows
 #   fusion up growth --detach; fusion datastore expand gold --device lun-2
 datacenter: growth
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 
 hosts:

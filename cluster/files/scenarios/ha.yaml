@@ -5,6 +5,7 @@
 #
 #   fusion sim ha --for 20m --seeds 1..1000 --faults random
 datacenter: ha
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 heartbeat: {interval: 2s, misses: 3}
 

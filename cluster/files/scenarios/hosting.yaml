@@ -4,6 +4,7 @@
 #
 #   fusion study hosting --vary hosts=8..12
 datacenter: hosting
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 starts_at: 2026-03-02 00:00
 heartbeat: {interval: 10s}
 hosts_per_process: 6

@@ -4,6 +4,7 @@
 #
 #   fusion chaos survey hyperconverged
 datacenter: hyperconverged
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 
 hosts:
   - {name: "cna-{:02d}", count: 5, sockets: 2, cores: 8, memory: 64GiB}

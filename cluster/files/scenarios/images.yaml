@@ -5,6 +5,7 @@
 #
 # Each component (hosts, arrays and the VRM) fails about once per run.
 datacenter: images
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 heartbeat: {interval: 1s, misses: 3}
 
 hosts:

@@ -2,6 +2,7 @@
 # front of two web servers. Requires keepalived, haproxy and --run-programs; see
 # 'fusion docs program-examples'.
 datacenter: keepalived
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
 

@@ -6,6 +6,7 @@
 # Operators resize, move, hibernate and snapshot running VMs while faults hit hosts, arrays, guests
 # and the VRM. The last three minutes of a run are fault-free.
 datacenter: memory
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 heartbeat: {interval: 1s, misses: 3}
 
 clusters:

@@ -7,6 +7,7 @@
 #   fusion vm migrate web-01 --compression none
 #   fusion host maintenance enter cna-01
 datacenter: migration
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
 tick: 500ms

@@ -4,6 +4,7 @@
 #
 #   fusion sim nights --for 24h                      # add --power-management off to compare
 datacenter: nights
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 starts_at: 2026-03-02 18:00
 heartbeat: {interval: 10s}
 hosts_per_process: 4

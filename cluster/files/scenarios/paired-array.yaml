@@ -3,6 +3,7 @@
 #
 #   fusion chaos run an-array-loses-its-machine
 datacenter: paired-array
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 storage: {standby: true}
 

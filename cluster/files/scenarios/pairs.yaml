@@ -6,6 +6,7 @@
 # Most faults hit a pair while it is starting up, taking a checkpoint, or waiting for its home array
 # to decide who owns the VM. The other faults here happen at any time, so that failures overlap.
 datacenter: pairs
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 heartbeat: {interval: 1s, misses: 3}
 
 clusters:

@@ -1,6 +1,7 @@
 # Real programs: PostgreSQL with a replica under Patroni, its etcd, and a client that writes.
 # Requires Patroni, PostgreSQL, etcd and --run-programs; see 'fusion docs program-examples'.
 datacenter: patroni
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 # HA waits longer than Patroni's ttl, so that only Patroni reacts to a hung host.
 heartbeat: {interval: 2s, misses: 20}

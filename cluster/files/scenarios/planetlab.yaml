@@ -7,6 +7,7 @@
 # have the real traces, generate some:
 #   fusion traces planetlab-20110303 --count 1052
 datacenter: planetlab
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 # A day passes in 24 minutes. Much faster, and the 8 agent processes, the VRM and any observers
 # couldn't keep up on two cores. At speed 1, a trace changes only every five minutes.

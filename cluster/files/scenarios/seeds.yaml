@@ -8,6 +8,7 @@
 # capacity to lose one host, as admission control requires. If a second host is lost, its VMs may
 # have to wait.
 datacenter: seeds
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 heartbeat: {interval: 1s, misses: 3}
 
 clusters:

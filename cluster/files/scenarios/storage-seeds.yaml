@@ -3,6 +3,7 @@
 #
 #   fusion sim storage-seeds --for 8m --seeds 1..1000 --orders 5s --orders-for storage
 datacenter: storage-seeds
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 heartbeat: {interval: 1s, misses: 3}
 
 clusters:

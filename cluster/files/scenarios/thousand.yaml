@@ -1,7 +1,7 @@
 # Large scale: 1,000 hosts in ten racks and 10,000 VMs. The hosts are packed into four agent
-# processes, so two cores can run them at speed 1 with one heartbeat per second. The guests take
-# 10 s to boot.
+# processes, so two cores can run them at speed 1 with one heartbeat per second.
 datacenter: thousand
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
 hosts_per_process: 250

@@ -5,6 +5,7 @@
 #   fusion up tour --observe
 #   fusion chaos inject host_crash cna-02 --for 70s
 datacenter: tour
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 vrm: {standby: true}
 

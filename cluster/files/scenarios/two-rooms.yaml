@@ -3,6 +3,7 @@
 #
 #   fusion chaos run the-link-between-rooms-is-cut
 datacenter: two-rooms
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 storage: {standby: true}
 clusters: [{name: stretched, storage_fault: restart}]

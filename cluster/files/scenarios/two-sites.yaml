@@ -4,6 +4,7 @@
 #   fusion chaos run a-site-dies
 #   fusion sim two-sites --for 15m --seeds 1..20 --faults random --orders 10s
 datacenter: two-sites
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 
 hosts:

@@ -2,6 +2,7 @@
 #
 #   fusion chaos run the-vrm-loses-its-machine
 datacenter: two-vrms
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1
 vrm: {standby: true}
 

@@ -3,6 +3,7 @@
 #
 #   fusion study virtual-desktops --vary hosts=10..16
 datacenter: virtual-desktops
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 starts_at: 2026-03-02 00:00
 heartbeat: {interval: 10s}
 hosts_per_process: 7

@@ -4,6 +4,7 @@
 #
 #   fusion sim vrm-seeds --for 8m --seeds 1..1000 --orders 5s
 datacenter: vrm-seeds
+platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 vrm: {standby: true}
 heartbeat: {interval: 1s, misses: 3}
 

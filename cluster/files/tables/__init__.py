@@ -26,7 +26,7 @@ from cluster.files.tables.records import (
     rows,
 )
 from cluster.files.tables.separators import possible_separators
-from cluster.files.tables.text_file import TextFile, beginning_of, first_lines, is_empty
+from cluster.files.tables.text_file import beginning_of, first_lines, is_empty, open_lines
 from cluster.files.tables.thousands import EITHER, Thousands
 
 __all__ = [
@@ -38,7 +38,6 @@ __all__ = [
     "UNNAMED",
     "Header",
     "Notation",
-    "TextFile",
     "Thousands",
     "all_rows",
     "beginning_of",
@@ -50,6 +49,7 @@ __all__ = [
     "normalised",
     "number",
     "number_at",
+    "open_lines",
     "place_of",
     "plain_numbers",
     "possible_separators",

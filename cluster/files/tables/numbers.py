@@ -11,7 +11,7 @@ from pathlib import Path
 import numpy as np
 
 from cluster.files.tables.records import Header, place_of
-from cluster.files.tables.text_file import TextFile
+from cluster.files.tables.text_file import open_lines
 from fusion.arrays import Floats
 from fusion.errors import InvalidInput
 
@@ -39,7 +39,7 @@ def plain_numbers(
     This takes a fifth of the time of ``rows``.
     """
     try:
-        with TextFile(path, header.encoding) as file:
+        with open_lines(path, header.encoding) as file:
             lines = islice(filter(str.strip, islice(file, header.line, None)), most)
             if (first := next(lines, None)) is None:  # numpy would warn
                 return np.empty((0, len(columns)))

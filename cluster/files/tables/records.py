@@ -13,7 +13,7 @@ from cluster.files.tables.separators import (
     named_separator,
     possible_separators,
 )
-from cluster.files.tables.text_file import TextFile, first_lines
+from cluster.files.tables.text_file import first_lines, open_lines
 from cluster.runtime.embedding import is_embedded
 from fusion.errors import InvalidInput
 
@@ -72,7 +72,7 @@ def rows(path: Path, source: str, header: Header) -> Iterator[tuple[int, list[st
     """Yield the rows after ``header`` with their line numbers, without empty ones."""
     if not is_embedded():  # the library reads only traces, whose cells are short
         csv.field_size_limit(_LONGEST_CELL)
-    with TextFile(path, header.encoding) as file:
+    with open_lines(path, header.encoding) as file:
         lines = islice(file, header.line, None)
         reader = csv.reader(lines, delimiter=header.delimiter, skipinitialspace=True)
         try:
@@ -97,6 +97,8 @@ def all_rows(lines: Iterable[str], source: str) -> Iterator[list[str]]:
     csv.field_size_limit(_LONGEST_CELL)
     try:
         yield from csv.reader(chain(head, rest), delimiter=named or likeliest_separator(head))
+    except UnicodeDecodeError:  # open_text reports it, with its line
+        raise
     except (csv.Error, ValueError) as error:
         raise InvalidInput(f"{source} is not a CSV file: {error}; export it again") from None
 

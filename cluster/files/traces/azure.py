@@ -40,23 +40,27 @@ REPEATED_VMS = "VMs that appear twice are counted once"
 WITHOUT_READINGS = "VMs without readings use their average load"
 
 
-def table_header(path: Path) -> tables.Header | None:
+def table_header(path: Path, encoding: str | None) -> tables.Header | None:
     """Return the form of a table of VMs, or None if ``path`` is another file."""
-    return _form(path, TABLE_COLUMNS, (CREATED, DELETED, AVERAGE, CORES, MEMORY), CATEGORY)
+    return _form(
+        path, encoding, TABLE_COLUMNS, (CREATED, DELETED, AVERAGE, CORES, MEMORY), CATEGORY
+    )
 
 
-def readings_header(path: Path) -> tables.Header | None:
+def readings_header(path: Path, encoding: str | None) -> tables.Header | None:
     """Return the form of a file of readings, or None if ``path`` is another file."""
-    return _form(path, READING_COLUMNS, (READ_AT, 2, 3, READ_AVERAGE))
+    return _form(path, encoding, READING_COLUMNS, (READ_AT, 2, 3, READ_AVERAGE))
 
 
 def _form(
-    path: Path, columns: int, numbers: Sequence[int], text: int | None = None
+    path: Path, encoding: str | None, columns: int, numbers: Sequence[int], text: int | None = None
 ) -> tables.Header | None:
     """Return the header of a file whose first rows have so many columns, with these ``numbers``
     and, in the column ``text``, something else.
     """
-    lines = [line for line in tables.first_lines(path, tables.HEADER_LINES) if line.strip()]
+    lines = [
+        line for line in tables.first_lines(path, tables.HEADER_LINES, encoding) if line.strip()
+    ]
     for skipped, line in enumerate(lines[:2]):  # some copies have names in the first line
         for delimiter in tables.possible_separators(lines):
             cells = tables.cells_of(line, delimiter)
@@ -66,7 +70,7 @@ def _form(
                 and (text is None or _is_word(cells[text]))
                 and not is_date(cells[0])  # as in a table with a column for each VM
             ):
-                return tables.Header((), (), delimiter, skipped)
+                return tables.Header((), (), delimiter, skipped, encoding)
     return None
 
 
@@ -87,17 +91,19 @@ def read(
     readings: Sequence[Path],
     sources: Sequence[str],
     selection: Selection,
+    *,
+    encoding: str | None,
 ) -> TraceSet:
     """Return the VMs of ``selection`` in ``table`` with their ``readings`` until its end.
 
     Raises ``InvalidInput`` with the source, line and column.
     """
     corrections: Counter[str] = Counter()
-    vms = _vms(table, source, selection, corrections)
+    vms = _vms(table, source, selection, corrections, encoding)
     loads = _Loads(vms, selection.end_s)
     for path, name in zip(readings, sources, strict=True):
         if not loads.complete:
-            loads.read(path, name)
+            loads.read(path, name, encoding)
     for index, vm in enumerate(vms):
         samples = loads.of(vm)
         if samples is None or np.isnan(samples).all():
@@ -110,10 +116,10 @@ def read(
 
 
 def _vms(
-    path: Path, source: str, selection: Selection, corrections: Counter[str]
+    path: Path, source: str, selection: Selection, corrections: Counter[str], encoding: str | None
 ) -> list[TracedVm]:
     """Return the VMs of ``selection`` with their average loads."""
-    header = table_header(path)
+    header = table_header(path, encoding)
     if header is None:
         raise InvalidInput(
             f"{source} is not an Azure trace VM table, which has {TABLE_COLUMNS} columns"
@@ -184,9 +190,9 @@ class _Loads:
         samples = self._samples.get(vm.name)
         return None if samples is None else np.frombuffer(samples, dtype=np.float32)
 
-    def read(self, path: Path, source: str) -> None:
+    def read(self, path: Path, source: str, encoding: str | None) -> None:
         """Add the readings of a file, which follow those of the files before."""
-        header = readings_header(path)
+        header = readings_header(path, encoding)
         if header is None:
             if tables.is_empty(path):
                 return

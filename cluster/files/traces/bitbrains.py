@@ -65,7 +65,9 @@ def recognises(names: Sequence[str]) -> bool:
     return all(any(name.startswith(column) for name in names) for column in COLUMNS)
 
 
-def read(files: Sequence[Path], sources: Sequence[str], selection: Selection) -> TraceSet:
+def read(
+    files: Sequence[Path], sources: Sequence[str], selection: Selection, encoding: str | None
+) -> TraceSet:
     """Return the VMs of ``files``, without readings after the end of ``selection``.
 
     Raises ``InvalidInput`` with the source, line and column.
@@ -75,7 +77,7 @@ def read(files: Sequence[Path], sources: Sequence[str], selection: Selection) ->
     found: list[TracedVm] = []
     first_s, last_s = math.inf, -math.inf
     for path, source in zip(files, sources, strict=True):
-        for name, table in _readings(path, source, selection.end_s).items():
+        for name, table in _readings(path, source, selection.end_s, encoding).items():
             first_s, last_s = min(first_s, table[0, AT]), max(last_s, table[-1, AT])
             vm = _vm(name, source, table, interval_s, corrections)
             if vm is not None:
@@ -86,12 +88,12 @@ def read(files: Sequence[Path], sources: Sequence[str], selection: Selection) ->
     return TraceSet(from_launch(found, first_s, last_s, interval_s), interval_s, corrections)
 
 
-def _readings(path: Path, source: str, end_s: float) -> dict[str, Floats]:
+def _readings(path: Path, source: str, end_s: float, encoding: str | None) -> dict[str, Floats]:
     """Return the columns ``[rows, columns]`` of each VM in a file, in the order of time.
 
     Some of the rows after ``end_s`` can be missing. Raises ``InvalidInput``.
     """
-    header = tables.find_header(path, recognises)
+    header = tables.find_header(path, recognises, encoding)
     if header is None:
         raise InvalidInput(
             f"{source} is missing the columns {', '.join(COLUMNS[:CAPACITY])} and so on; "

@@ -38,7 +38,7 @@ _ONE_NUMBER = re.compile(r'"?-?[0-9]+([.,][0-9]+)? ?%?"?[,;]?(\s*#.*)?', re.ASCI
 ALL = Selection()
 
 
-def recognised(path: Path) -> Format:
+def recognised(path: Path, encoding: str | None = None) -> Format:
     """Return the format of a file or a folder, by its first file.
 
     A file without a known header is taken for one of PlanetLab's. Raises ``InvalidInput``.
@@ -56,9 +56,9 @@ def recognised(path: Path) -> Format:
         (Format.HUAWEI_EAST_1, huawei.recognises),
         (Format.CSV, plain_csv.recognises),
     ):
-        if tables.find_header(first, recognises):
+        if tables.find_header(first, recognises, encoding):
             return found
-    return Format.AZURE if azure.table_header(first) else Format.PLANETLAB
+    return Format.AZURE if azure.table_header(first, encoding) else Format.PLANETLAB
 
 
 def read(
@@ -67,6 +67,7 @@ def read(
     form: Format,
     selection: Selection = ALL,
     *,
+    encoding: str | None = None,
     loaded: bool = True,
 ) -> TraceSet:
     """Return a part of the traces at ``path``, which the user calls ``written``.
@@ -82,7 +83,8 @@ def read(
     if form is Format.AZURE:
         table, readings = _azure_files(path, written)
         readings = readings if loaded else []
-        found = azure.read(table, source(table), readings, list(map(source, readings)), selection)
+        sources = list(map(source, readings))
+        found = azure.read(table, source(table), readings, sources, selection, encoding=encoding)
         if not loaded:
             del found.corrections[azure.WITHOUT_READINGS]
         return part_of(found, selection)
@@ -92,12 +94,12 @@ def read(
     match form:
         case Format.BITBRAINS:
             files = files[: selection.count]
-            found = bitbrains.read(files, list(map(source, files)), selection)
+            found = bitbrains.read(files, list(map(source, files)), selection, encoding)
             found = replace(found, vms=found.vms[: selection.count])
         case Format.HUAWEI_EAST_1:
-            found = huawei.read(files[0], source(files[0]), selection)
+            found = huawei.read(files[0], source(files[0]), selection, encoding)
         case _:
-            found = plain_csv.read(files, list(map(source, files)), selection.interval_s)
+            found = plain_csv.read(files, list(map(source, files)), selection.interval_s, encoding)
             found = replace(found, vms=found.vms[: selection.count])
     return part_of(found, selection)
 
@@ -137,14 +139,14 @@ def is_planetlab(file: Path) -> bool:
         return not opened.read(_FEW_BYTES).strip(b"0123456789\r\n")
 
 
-def has_one_column(file: Path) -> bool:
+def has_one_column(file: Path, encoding: str | None) -> bool:
     """Return whether ``file`` begins with one number a line, also below the name of a column.
 
     That is PlanetLab's format, in all forms that people give it.
     """
     from cluster.files.tables import first_lines
 
-    lines = [line.strip() for line in first_lines(file, 1 + _FEW_LINES)]
+    lines = [line.strip() for line in first_lines(file, 1 + _FEW_LINES, encoding)]
     return any(lines) and all(
         not line or _ONE_NUMBER.fullmatch(line) for line in lines[1:] or lines
     )

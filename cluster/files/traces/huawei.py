@@ -28,9 +28,9 @@ def recognises(names: Sequence[str]) -> bool:
     return set(COLUMNS) <= set(names)
 
 
-def read(path: Path, source: str, selection: Selection) -> TraceSet:
+def read(path: Path, source: str, selection: Selection, encoding: str | None) -> TraceSet:
     """Return the VMs of ``selection``. Raises ``InvalidInput`` with the source, line and column."""
-    header = tables.find_header(path, recognises)
+    header = tables.find_header(path, recognises, encoding)
     if header is None:
         raise InvalidInput(
             f"{source} is missing the columns {','.join(COLUMNS)} in its first lines"

@@ -87,7 +87,9 @@ class _Readings:
         )
 
 
-def read(files: Sequence[Path], sources: Sequence[str], interval_s: float | None) -> TraceSet:
+def read(
+    files: Sequence[Path], sources: Sequence[str], interval_s: float | None, encoding: str | None
+) -> TraceSet:
     """Return the VMs of ``files`` in their order there.
 
     Raises ``InvalidInput`` with the source, line and column.
@@ -95,7 +97,7 @@ def read(files: Sequence[Path], sources: Sequence[str], interval_s: float | None
     corrections: Counter[str] = Counter()
     found: dict[str, _Readings] = {}
     for path, source in zip(files, sources, strict=True):
-        _read_file(path, source, found, corrections)
+        _read_file(path, source, found, corrections, encoding)
     if not found:
         raise InvalidInput(f"{sources[0]} has no readings after its header")
     if 0 < max(max(vm.percent) for vm in found.values()) <= 1:
@@ -109,10 +111,14 @@ def read(files: Sequence[Path], sources: Sequence[str], interval_s: float | None
 
 
 def _read_file(
-    path: Path, source: str, found: dict[str, _Readings], corrections: Counter[str]
+    path: Path,
+    source: str,
+    found: dict[str, _Readings],
+    corrections: Counter[str],
+    encoding: str | None,
 ) -> None:
     """Add the readings of one file to ``found``."""
-    header = tables.find_header(path, recognises)
+    header = tables.find_header(path, recognises, encoding)
     if header is None:
         raise InvalidInput(
             f"{source} doesn't have a header with a time column; add a first line such as "

@@ -29,6 +29,13 @@ async def annotations_below(call: Call, *parts: str) -> dict[str, Labels]:
     }
 
 
+async def annotation_of(call: Call, *parts: str) -> Labels:
+    """Return the labels of one object; none if it has no annotation."""
+    request = pb.ListAnnotationsRequest(object=":".join(parts))
+    found = (await call.ask(call.stub(AnnotationsStub).ListAnnotations, request)).annotations
+    return {label.name: label.value for one in found for label in one.labels}
+
+
 async def annotate(call: Call, parts: tuple[str, ...], labels: Mapping[str, str]) -> None:
     """Give an object exactly these labels; without any, it is forgotten."""
     message = pb.Annotation(object=":".join(parts), labels=label_messages(labels))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashlib import sha256
 
 from cluster.frontends.http.errors import not_found
-from cluster.frontends.rest.annotations import Labels, annotate, annotations_below
+from cluster.frontends.rest.annotations import Labels, annotate, annotation_of
 from cluster.frontends.rest.call import Call
 
 
@@ -19,8 +19,7 @@ async def add_object(call: Call, *kind: str, labels: Labels) -> tuple[str, ...]:
 
 async def find_object(call: Call, *parts: str) -> Labels:
     """Return the labels of a stored object. Raises ``HttpError`` if it does not exist."""
-    *kind, identity = parts
-    found = (await annotations_below(call, *kind)).get(identity)
-    if found is None:
+    found = await annotation_of(call, *parts)
+    if not found:
         raise not_found(f"there is no object {call.urns.of(*parts)}")
     return found

@@ -26,12 +26,12 @@ FLAT = network_pb2.GetNetworkResponse(
 )
 
 
-async def read_network(call: Call, *parts: str) -> network_pb2.GetNetworkResponse:
-    """Return ``parts`` of the network.
+async def read_network(call: Call, *parts: str, only: str = "") -> network_pb2.GetNetworkResponse:
+    """Return ``parts`` of the network; entries with other names than ``only`` may be left out.
 
     If the datacenter has no ``networks``, it is ``FLAT`` with the port groups of clients.
     """
-    request = network_pb2.GetNetworkRequest(parts=parts)
+    request = network_pb2.GetNetworkRequest(parts=parts, only=only)
     try:
         return await call.ask(call.stub(NetworksStub).GetNetwork, request)
     except grpc.aio.AioRpcError as failure:
@@ -64,7 +64,7 @@ async def remove_port_group(call: Call, name: str) -> None:
 
 async def is_switched(call: Call) -> bool:
     """Return whether there is a distributed switch."""
-    request = network_pb2.GetNetworkRequest(parts=["mirrors"])
+    request = network_pb2.GetNetworkRequest(parts=["revision"])
     try:
         await call.ask(call.stub(NetworksStub).GetNetwork, request)
     except grpc.aio.AioRpcError as failure:

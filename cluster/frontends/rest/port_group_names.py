@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.frontends.rest.annotations import Labels, annotate, annotations_below
+from cluster.frontends.rest.annotations import Labels, annotate, annotation_of, annotations_below
 from cluster.frontends.rest.call import Call
 
 _KIND = "portgroups"
@@ -11,6 +11,10 @@ _KIND = "portgroups"
 async def port_group_texts(call: Call) -> dict[str, Labels]:
     """Return the labels of port groups by their names in the emulator."""
     return await annotations_below(call, _KIND)
+
+
+async def texts_of_port_group(call: Call, group: str) -> Labels:
+    return await annotation_of(call, _KIND, group)
 
 
 async def describe_port_group(call: Call, group: str, labels: Labels) -> None:

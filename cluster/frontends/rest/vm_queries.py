@@ -61,9 +61,12 @@ async def name_of_vm(call: Call, vm: str) -> dict[str, str]:
     return {found.id: shown_name(found.spec, labels_of(found.spec))}
 
 
-async def all_templates(call: Call) -> list[clones_pb2.Template]:
-    """Return all templates, with the labels that clients changed since they were made."""
-    request = clones_pb2.ListTemplatesRequest()
+async def all_templates(call: Call, only: str = "", vm: str = "") -> list[clones_pb2.Template]:
+    """Return templates, with the labels that clients changed since they were made.
+
+    These are all, or ``only`` that of one name, or that of the linked clone ``vm``.
+    """
+    request = clones_pb2.ListTemplatesRequest(only=only, vm=vm)
     found = list((await call.ask(call.stub(TemplatesStub).ListTemplates, request)).templates)
     changed = await annotations_below(call, "templates") if found else {}
     for template in found:
@@ -83,9 +86,11 @@ async def find_template(call: Call, identity: str) -> clones_pb2.Template | None
     """Return the template with ``identity``; ``None`` if that is the identity of a VM."""
     if not identity.startswith("i-F"):
         return None
-    for template in await all_templates(call):
-        if template_id(template) == identity:
-            return template
+    last_seen = [name for name, its in call.context.template_ids.items() if its == identity]
+    for only in *last_seen, "":
+        for template in await all_templates(call, only):
+            if template_id(template) == identity:
+                return template
     raise not_found(f"there is no VM or template {identity}")
 
 

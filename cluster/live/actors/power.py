@@ -64,12 +64,8 @@ class LivePower:
         return (await self._list_off()).hosts
 
     async def crashed(self) -> Sequence[str]:
-        """Return the hosts that are off since ``host crash``, or since their process died."""
+        """Return the hosts that are off because their process died."""
         return [crash.host for crash in (await self._list_off()).crashes]
-
-    async def operator_cuts(self) -> Sequence[power_pb2.PowerList.OperatorCut]:
-        """Return the last cut by ``fusion host crash`` of each host that had one."""
-        return (await self._list_off()).operator_cuts
 
     async def site_power(self) -> SitePower:
         log = power_pb2_grpc.PowerLogStub(self._network.channel(self._peer, Plane.BMC))

@@ -23,7 +23,7 @@ from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.kinds import Extent, FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
-from fusion.programs.spec import RunningProgram
+from fusion.settings.programs import RunningProgram
 from fusion.spec import PresentDatacenter
 
 

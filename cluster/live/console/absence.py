@@ -20,7 +20,4 @@ def reason_of_absence(run: RunState) -> str:
         machine = f"machine {machine_of(run, BMC)}"  # the supervisor's
         also = ", and on the machine it was launched from" if run.nodes else ""
         return f"the console for {run.datacenter} runs on {machine}{also}; open it there"
-    return (
-        f"{run.datacenter} has no console because it was launched by an older version of fusion; "
-        "stop it with 'fusion down' and relaunch it"
-    )
+    return f"{run.datacenter} has no console; call serve_console() in the program that runs it"

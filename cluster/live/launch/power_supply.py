@@ -20,7 +20,7 @@ from cluster.rpc.v1 import power_pb2_grpc
 from cluster.runtime.incarnations import Incarnations
 from cluster.runtime.log import Logger
 from cluster.runtime.network import Network
-from cluster.runtime.power import CUT_BY_OPERATOR, PowerLosses, PowerOn, SitePower
+from cluster.runtime.power import PowerLosses, PowerOn, SitePower
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import HostSpec
 
@@ -59,6 +59,7 @@ class PowerSupply:
 
     A host with a process of its own starts and ends with it. Packed hosts share a process, which
     starts with the first of them; the Power service of that process then switches each of them.
+    ``end_crashes`` is called for a host without power that is switched or removed.
     """
 
     def __init__(
@@ -68,7 +69,10 @@ class PowerSupply:
         network: Network,
         incarnations: Incarnations,
         now_s: Callable[[], float],
+        *,
+        end_crashes: Callable[[str], Awaitable[None]],
     ) -> None:
+        self._end_crashes = end_crashes
         self._now_s = now_s
         slots = [_Slot(one) for one in chassis]
         self._slots = {host.name: slot for slot in slots for host in slot.chassis.hosts}
@@ -78,8 +82,6 @@ class PowerSupply:
         self._closed = False
         self._removed: frozenset[str] = frozenset()
         self._losses = PowerLosses()
-        #: Incarnation and instant of the last cut by an operator, by host.
-        self._operator_cuts: dict[str, tuple[int, float]] = {}
         #: Reasons why hosts could not be switched on, in order.
         self.failures: list[str] = []
         #: Processes that died without a request, in order.
@@ -99,6 +101,7 @@ class PowerSupply:
             slot = self._slots[host]
             if host in slot.on or slot.changing.locked():  # the end of a fault has switched it on
                 await self.off(host)
+            await self._end_crashes(host)
 
     async def adopt(self, chassis: ChassisLayout, process: ChassisProcess) -> Callable[[], None]:
         """Take over a process that an earlier supply started; return the callback for its death."""
@@ -127,10 +130,10 @@ class PowerSupply:
                 return slot.on[host]
             return await self._switch_on(slot, host)
 
-    async def off(self, host: str, *, by_operator: bool = False) -> int:
+    async def off(self, host: str) -> int:
         slot = self._slot(host)
         async with slot.changing:
-            return await self._switch_off(slot, host, by_operator=by_operator)
+            return await self._switch_off(slot, host)
 
     async def reset(self, host: str) -> int:
         slot = self._slot(host)
@@ -167,31 +170,10 @@ class PowerSupply:
     def power_ons(self) -> list[PowerOn]:
         return self._losses.power_ons(set(self.without_power), self._now_s())
 
-    def note_operator_cut(self, host: str) -> None:
-        """Record that an operator cuts the power of ``host`` now. No fault has a record of that."""
-        self._slot(host)
-        self._operator_cuts[host] = self._incarnations.last(host), self._now_s()
-
-    def operator_cuts(self) -> list[pb.PowerList.OperatorCut]:
-        """Return the last cut by an operator of each host that had one."""
-        return [
-            pb.PowerList.OperatorCut(
-                host=host,
-                incarnation=incarnation,
-                ago_s=self._now_s() - at_s,
-                is_over=host in self._removed or self._incarnations.last(host) > incarnation,
-            )
-            for host, (incarnation, at_s) in self._operator_cuts.items()
-        ]
-
-    def crashes(self) -> list[pb.PowerList.Crash]:
-        """Return the hosts that are off since ``host crash``, or since their process died."""
-        cut = self._incarnations.crashed()
-        return [
-            pb.PowerList.Crash(host=host, by_operator=host in cut)
-            for host in self.without_power
-            if host in cut or self._incarnations.is_wanted(host)
-        ]
+    @property
+    def crashed(self) -> list[str]:
+        """Names of hosts that are off because their process died."""
+        return [host for host in self.without_power if self._incarnations.is_wanted(host)]
 
     @property
     def without_power(self) -> list[str]:
@@ -231,6 +213,7 @@ class PowerSupply:
 
     async def _switch_on(self, slot: _Slot, host: str) -> int:
         self.check_present(host)
+        await self._end_crashes(host)
         incarnation = self._incarnations.next(host)
         try:
             if slot.process is None:
@@ -278,10 +261,12 @@ class PowerSupply:
             self._losses.add(host, incarnation, self._now_s())
         slot.on.clear()
 
-    async def _switch_off(self, slot: _Slot, host: str, *, by_operator: bool = False) -> int:
-        self._incarnations.end(host, by_operator=by_operator)
+    async def _switch_off(self, slot: _Slot, host: str) -> int:
+        self._incarnations.end(host)
         if host in slot.on:
             self._losses.add(host, slot.on[host], self._now_s())
+        else:  # faults only switch off hosts that have power
+            await self._end_crashes(host)
         last = slot.on.pop(host, 0) or self._incarnations.last(host)
         process = slot.process
         if process is None:
@@ -312,11 +297,7 @@ class PowerService(power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer
 
     @unary
     async def Off(self, request: pb.PowerRequest) -> pb.PowerReply:
-        if request.by_operator:
-            self._supply.check_present(request.host)
-            self._supply.note_operator_cut(request.host)
-            log.info(CUT_BY_OPERATOR, host=request.host)
-        return await self._complete(self._supply.off(request.host, by_operator=request.by_operator))
+        return await self._complete(self._supply.off(request.host))
 
     @unary
     async def Reset(self, request: pb.PowerRequest) -> pb.PowerReply:
@@ -331,8 +312,7 @@ class PowerService(power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer
         power_ons = self._supply.power_ons() if request.with_power_ons else ()
         return pb.PowerList(
             hosts=self._supply.without_power,
-            operator_cuts=self._supply.operator_cuts(),
-            crashes=self._supply.crashes(),
+            crashes=(pb.PowerList.Crash(host=host) for host in self._supply.crashed),
             power_ons=(pb.PowerList.PowerOn(**each._asdict()) for each in power_ons),
         )
 

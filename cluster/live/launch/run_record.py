@@ -45,6 +45,10 @@ class RunRecord:
         """Return the file for the output of program ``name``."""
         return self.folder / "logs" / f"{name}.log"
 
+    def serves_metrics(self, address: str) -> bool:
+        """Return whether ``host:port`` is that of a metrics page, which changes nothing."""
+        return f"http://{address}/metrics" in self.state.metrics_urls.values()
+
     def update(self, **changes: Any) -> None:
         """Replace values of the state, and save it."""
         self.state = replace(self.state, **changes)

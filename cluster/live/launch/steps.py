@@ -20,7 +20,9 @@ from cluster.live.timing.keeper import keep_time
 from cluster.live.timing.members import member_name
 from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock, clock_at
+from cluster.live.timing.window import Limits
 from cluster.runtime.log import Logger
+from fusion.availability.services.clients import measuring_clients
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import Datacenter
 
@@ -100,9 +102,21 @@ async def keep_time_of(datacenter: Datacenter, record: RunRecord, name: str) -> 
     if not isinstance(clock, SharedClock):
         await asyncio.Event().wait()
         return
-    silence_s = min(datacenter.heartbeat_interval_s, datacenter.renewal_s)
-    with clock.join(member_name(datacenter.name, name), silence_s=lambda: silence_s):
+    limits = Limits(_shortest_limit_s(datacenter))
+    with clock.join(member_name(datacenter.name, name), limits=lambda: limits):
         await keep_time(clock.page, lambda: record.state.phase != "up")
+
+
+def _shortest_limit_s(datacenter: Datacenter) -> float:
+    """Return the shortest time limit in the datacenter file that decides a result."""
+    probes = datacenter.programs.probes if datacenter.programs else ()
+    return min(
+        datacenter.heartbeat_interval_s,
+        datacenter.renewal_s,
+        *(client.time_limit_s for client in measuring_clients(datacenter)),
+        *(request.time_limit_s for request in datacenter.traffic.requests),
+        *(probe.timeout_s for probe in probes),
+    )
 
 
 def report_of_up(shortfall: str, elapsed_s: float) -> LaunchProgress:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine, Mapping
+from functools import partial
 from typing import Any
 
 from cluster.live.actors.stores import LiveStores
+from cluster.live.chaos.taken_over import end_crashes
 from cluster.live.launch.absent_hosts import AbsentHosts
 from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.own_services import OwnServices
@@ -53,6 +55,7 @@ class Supervision:
             placement.network(),
             Incarnations.open(LiveStores(record.folder)),
             record.clock.now,
+            end_crashes=partial(end_crashes, record.folder, record.clock),
         )
         self._racks = Racks(
             datacenter, layout, record, self.supply, self._change_hosts, machines=machines

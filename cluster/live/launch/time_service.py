@@ -10,7 +10,7 @@ from typing import Any
 import grpc
 
 from cluster.live.timing.clock import LiveClock
-from cluster.live.timing.page import TimePage
+from cluster.live.timing.page import PauseCause, TimePage
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.live.timing.status import cannot_advance, follows_wall_clock, status_of
 from cluster.programs.places import ProgramPlaces
@@ -57,6 +57,23 @@ class TimeService(time_pb2_grpc.TimeServicer):
             raise Refused(ONLY_SPEED_1)
         page.speed = request.speed
         return await self._once(lambda: page.grant.speed == page.speed or page.stands_still())
+
+    async def HoldTime(
+        self, request: pb.HoldTimeRequest, context: Any
+    ) -> AsyncIterator[pb.TimeState]:
+        try:
+            page = self._page()
+        except Refused as refusal:
+            await context.abort(grpc.StatusCode.FAILED_PRECONDITION, str(refusal))
+        page.holds += 1
+        try:
+            # The keeper may be extending the grant right now, so it has to see the hold first.
+            yield await self._once(
+                lambda: page.stands_still() and page.report.cause == PauseCause.PAUSED
+            )
+            await asyncio.Event().wait()  # gRPC cancels this when the call ends
+        finally:
+            page.holds -= 1
 
     async def AdvanceTime(
         self, request: pb.AdvanceTimeRequest, context: Any

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Callable
 from typing import Any
 
@@ -24,6 +25,7 @@ from cluster.live.libvirt.frames import (
     framed,
     head_of,
 )
+from cluster.system.peers import is_from_owner
 
 #: Bytes that wait for a client that does not read. Beyond them its connection ends.
 MOST_UNREAD = 64 << 20
@@ -68,6 +70,9 @@ class Connection(asyncio.Protocol):
         assert isinstance(transport, asyncio.Transport)
         self._transport = transport
         self._clients.add(self)
+        accepted = transport.get_extra_info("socket")
+        if accepted.family == socket.AF_INET and not is_from_owner(accepted):
+            self.end()
 
     def connection_lost(self, _: Exception | None) -> None:
         self._clients.discard(self)

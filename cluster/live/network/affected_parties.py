@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from cluster.runtime.parties import GATEWAY, VRM
-from fusion.availability.services.spec import has_majority
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.ends import ends_of, with_added_hosts
 from fusion.chaos.splits.lanes import SERVICE, STORAGE
+from fusion.settings.services import has_majority
 from fusion.spec import Datacenter
 
 

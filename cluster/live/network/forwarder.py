@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import ssl
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import partial
 
 from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.live.run.ports import LOOPBACK
+from cluster.system.peers import is_from_owner
 from fusion.errors import FusionError
 
 _PIECE_BYTES = 1 << 16
@@ -17,16 +19,23 @@ _CONNECT_S = 10.0
 
 
 class Forwarders:
-    """One forwarder for each route. Routes to other machines need ``tls``."""
+    """One forwarder for each route. Routes to other machines need ``tls``.
 
-    def __init__(self, tls: Tls | None = None) -> None:
+    Targets take a forwarder for the datacenter's owner. So it refuses other users, except at an
+    address that ``is_public``.
+    """
+
+    def __init__(
+        self, tls: Tls | None = None, is_public: Callable[[str], bool] = lambda _: False
+    ) -> None:
+        self._is_public = is_public
         self._context = None if tls is None else tls.client_context()
         self._all: dict[str, Forwarder] = {}
 
     async def listen(self, addresses: Mapping[str, str]) -> None:
         """Listen on the addresses of these routes. Raises ``FusionError`` where one is taken."""
         for address in addresses.keys() - self._all.keys():
-            forwarder = Forwarder(self._context)
+            forwarder = Forwarder(self._context, partial(self._is_public, address))
             await forwarder.start(address)
             self._all[address] = forwarder
         self.follow(addresses)
@@ -43,7 +52,8 @@ class Forwarder:
     ``lead_to`` changes the target and breaks all connections, so that clients connect again.
     """
 
-    def __init__(self, context: ssl.SSLContext | None) -> None:
+    def __init__(self, context: ssl.SSLContext | None, is_public: Callable[[], bool]) -> None:
+        self._is_public = is_public
         self._context = context
         self._target = ""
         self._open: set[asyncio.Task[None]] = set()
@@ -73,7 +83,8 @@ class Forwarder:
         self._open.add(task)
         there: asyncio.StreamWriter | None = None
         try:
-            if self._target:
+            accepted = writer.get_extra_info("socket")
+            if self._target and (self._is_public() or is_from_owner(accepted)):
                 answers, there = await self._connect()
                 await _first_end(_copy(reader, there), _copy(answers, writer))
         except OSError, asyncio.CancelledError:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -25,6 +26,7 @@ from fusion.errors import FusionError
 if TYPE_CHECKING:  # the command line needs none of them
     from cluster.live.network.fault_watch import FaultWatch
     from cluster.live.network.links import ProcessLinks
+    from cluster.live.network.owner_only import OwnerOnly
     from cluster.live.network.server import LiveServer
     from cluster.live.run.cabling import Cabling
 
@@ -95,7 +97,10 @@ class _OwnChannel(WrappedChannel):
         if is_answering_question() and isinstance(self._clock, LiveClock):
             wall_s = timeout / min(self._clock.speed, 1.0)
             return limited(method(*args, **kwargs), wall_s, patience_of(self._clock))
-        return limited(method(*args, **kwargs), timeout, self._clock)
+        call = method(*args, **kwargs)
+        if limited is LimitedReply and isinstance(self._clock, LiveClock):
+            self._clock.hold_for(call, timeout)
+        return limited(call, timeout, self._clock)
 
 
 class LiveNetwork:
@@ -168,22 +173,28 @@ class LiveNetwork:
         if self._faults is not None:
             self._faults.watch.start()
         # Clients start faster without what only servers need.
+        from cluster.live.network.owner_only import OwnerOnly
         from cluster.live.network.server import start_server
+
+        guard = OwnerOnly(self._is_in_namespace)
 
         def listen(server: grpc.aio.Server) -> None:
             own = at_host(self._address_of(name), self._behind_relay)
             for address in filter(None, (own, self._public_address)):
-                self._listen(server, name, address)
+                self._listen(server, name, address, guard)
 
-        return await start_server(register, listen, self._clock, name=name)
+        return await start_server(register, listen, self._clock, name=name, guard=guard)
 
-    def _listen(self, server: grpc.aio.Server, name: str, address: str) -> None:
+    def _is_in_namespace(self, address: str) -> bool:
+        return self._cabling is not None and self._cabling.has(address)
+
+    def _listen(self, server: grpc.aio.Server, name: str, address: str, guard: OwnerOnly) -> None:
         try:
-            if self._cabling is not None:  # needs no TLS, as it stays within this machine
-                with self._cabling.at(address):
-                    server.add_insecure_port(address)
-            elif is_loopback(address):
-                server.add_insecure_port(address)
+            if is_loopback(address) or self._is_in_namespace(address):  # within this machine
+                with nullcontext() if self._cabling is None else self._cabling.at(address):
+                    port = server.add_insecure_port(address)
+                    if is_loopback(address):
+                        guard.protect(port)
             elif self._tls is not None:
                 server.add_secure_port(address, self._tls.server_credentials())
             else:

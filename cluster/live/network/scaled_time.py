@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import inspect
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import Awaitable, Callable
 from typing import Any
 
 import grpc
 
+from cluster.live.network.handlers import with_context
 from cluster.live.timing.clock import LiveClock
-
-_KINDS = ("unary_unary", "unary_stream", "stream_unary", "stream_stream")
 
 
 class _Context:
@@ -43,21 +41,8 @@ class ScaledTime(grpc.aio.ServerInterceptor):
         speed = self._clock.speed
         if handler is None or speed == 1.0:
             return handler
-        kind = next(kind for kind in _KINDS if getattr(handler, kind) is not None)
-        return handler._replace(**{kind: _scaled(getattr(handler, kind), speed)})
 
+        async def scaled(context: Any) -> _Context:
+            return _Context(context, speed)
 
-def _scaled(behaviour: Callable[[Any, Any], Any], speed: float) -> Callable[[Any, Any], Any]:
-    # grpc.aio distinguishes handlers by their kind of function, so the wrapper needs the same kind.
-    if inspect.isasyncgenfunction(behaviour):
-
-        async def stream(request: Any, context: Any) -> AsyncIterator[Any]:
-            async for reply in behaviour(request, _Context(context, speed)):
-                yield reply
-
-        return stream
-
-    async def answer(request: Any, context: Any) -> Any:
-        return await behaviour(request, _Context(context, speed))
-
-    return answer
+        return with_context(handler, scaled)

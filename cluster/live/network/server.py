@@ -9,6 +9,7 @@ import grpc
 from grpc_health.v1 import health, health_pb2, health_pb2_grpc
 from grpc_reflection.v1alpha import reflection
 
+from cluster.live.network.owner_only import OwnerOnly
 from cluster.live.network.scaled_time import ScaledTime
 from cluster.live.network.vrm_requests import VrmRequests
 from cluster.live.timing.clock import LiveClock
@@ -67,11 +68,13 @@ class _DelaysService(DelaysServicer):
 class LiveServer:
     """gRPC server with health checks and reflection besides its own services."""
 
-    def __init__(self, server: grpc.aio.Server) -> None:
+    def __init__(self, server: grpc.aio.Server, guard: OwnerOnly) -> None:
         self._server = server
+        self._guard = guard
 
     async def stop(self) -> None:
         await self._server.stop(None)
+        self._guard.close()
 
 
 async def start_server(
@@ -80,13 +83,14 @@ async def start_server(
     clock: Clock | None,
     *,
     name: str,
+    guard: OwnerOnly,
 ) -> LiveServer:
     """Start a server with the services that ``register`` adds; ``listen`` adds its ports.
 
     ``name`` is that of its party.
     """
     own = clock if isinstance(clock, LiveClock) else None
-    interceptors: list[grpc.aio.ServerInterceptor] = []
+    interceptors: list[grpc.aio.ServerInterceptor] = [guard]
     if own is not None and name == GATEWAY:  # it alone reads the deadlines of its callers
         interceptors.append(ScaledTime(own))
     if isinstance(own, SharedClock) and name == VRM:
@@ -107,4 +111,4 @@ async def start_server(
     )
     listen(server)
     await server.start()
-    return LiveServer(server)
+    return LiveServer(server, guard)

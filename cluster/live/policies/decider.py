@@ -14,10 +14,10 @@ from cluster.live.timing.stopwatch import ProcessStopwatch
 from cluster.runtime.policies.loading import references
 from fusion.policy.balancing.packaged import is_custom
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import BalancingSettings
 from fusion.policy.balancing.state import ClusterState, Plan
 from fusion.policy.launch import place_initially
 from fusion.policy.placement import POLICIES, Decision, HostsSnapshot, PlacementRequest
+from fusion.settings.balancing import BalancingSettings
 from fusion.spec import ClusterSpec
 
 #: Time limits by a ``ProcessStopwatch``: for VMs that start, up to 200 together, and for a plan;

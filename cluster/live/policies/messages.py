@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from fusion.policy.balancing.settings import BalancingSettings
 from fusion.policy.balancing.state import ClusterState, Plan
 from fusion.policy.placement import Decision, HostsSnapshot, PlacementRequest
+from fusion.settings.balancing import BalancingSettings
 from fusion.spec import ClusterSpec, Datacenter
 
 

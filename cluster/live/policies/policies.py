@@ -16,9 +16,9 @@ from cluster.runtime.policies.loading import references
 from fusion.errors import InvalidInput, Refused
 from fusion.policy.balancing.packaged import chosen, is_custom
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import BalancingSettings
 from fusion.policy.balancing.state import ClusterState, Plan
 from fusion.policy.placement import Decision, HostsSnapshot, PlacementPolicy, PlacementRequest
+from fusion.settings.balancing import BalancingSettings
 from fusion.spec import ClusterSpec, Datacenter
 
 #: Time to load a file with all that it imports, by the clock of the machine.

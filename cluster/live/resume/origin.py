@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -17,10 +18,17 @@ from cluster.files.saved_states.folder import MANIFEST, SavedState, read_manifes
 from cluster.files.saved_states.manifest import LaunchInputs
 from cluster.live.resume import runs
 from cluster.live.resume.inputs import check_policies, source_digests
-from cluster.live.resume.places import KEPT, find_state, kept_datacenters, state_folder, states_of
+from cluster.live.resume.places import (
+    KEPT,
+    find_state,
+    is_kept,
+    kept_datacenters,
+    state_folder,
+    states_of,
+)
 from cluster.live.resume.saving import check_single_site
 from cluster.live.run.launch_record import launch_record
-from cluster.live.run.run_folder import is_run, last_launched
+from cluster.live.run.run_folder import is_run, last_launched, launched_runs
 from cluster.live.run.run_state import home
 from cluster.live.run.saved_datacenter import file_of
 from cluster.roles.resume import preparation
@@ -62,7 +70,7 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
 
     ``source`` is the name of a datacenter or its file, and may be empty if there is no doubt.
     ``state`` is the name of a state, or a path; without it the origin is the last run, or the state
-    ``kept`` if that is newer.
+    ``kept`` if that is newer. For a file, it is the newest run or state of that file.
     """
     origin = _read(Path(state).absolute()) if _is_folder(state) else None
     known = kept_datacenters() if origin is None else [origin.datacenter.name]
@@ -78,7 +86,8 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
         raise DatacenterFileError([*error.mistakes, *hints], error.located) from error
     name = written.name if written is not None else source or _only(known)
     if origin is None:
-        origin = _read(_folder_of(name, state, known))
+        of_file = _newest_of_file(source, name) if written is not None and not state else None
+        origin = _read(of_file or _folder_of(name, state, known))
     if origin.datacenter.name != name:
         raise Refused(
             f"{origin.folder} belongs to datacenter {origin.datacenter.name}, not to {name}"
@@ -118,8 +127,37 @@ def _was_launched_from(source: str, datacenter: str, state: str) -> bool:
         origin = _read(_folder_of(datacenter, state, [datacenter]))
     except FusionError:
         return False
-    file = next(iter(origin.inputs.source), None)  # its bases follow
+    return _is_same_file(origin.inputs, source)
+
+
+def _is_same_file(inputs: LaunchInputs, source: str) -> bool:
+    file = next(iter(inputs.source), None)  # its bases follow
     return file is not None and Path(file).resolve() == Path(source).resolve()
+
+
+def _newest_of_file(source: str, datacenter: str) -> Path | None:
+    """Return the newest run or state of ``source``, if others have launched ``datacenter`` since.
+
+    Files share a name through ``base``. A file that was moved is known by its content.
+    """
+    digests = list(source_digests(source).values())
+
+    def is_own(inputs: LaunchInputs) -> bool:
+        has_same_bytes = bool(digests) and digests == list(inputs.source.values())
+        return has_same_bytes or _is_same_file(inputs, source)
+
+    launched = launched_runs(home() / datacenter)
+    if launched and is_own(launch_record(launched[-1]).inputs):
+        return None
+    own = (run for run in launched if is_own(launch_record(run).inputs))
+    # At one instant, a state of ``down --keep`` is the last, and a run is newer than other states.
+    found = [(run.name, runs.moment_of(run).at_s, 1, run) for run in own]
+    for state in states_of(datacenter):
+        with suppress(Refused):  # nothing says whose it is
+            if is_own((manifest := read_manifest(state)).launch):
+                rank = 2 if is_kept(state) else 0
+                found.append((manifest.moment.run, manifest.moment.at_s, rank, state))
+    return max(found)[-1] if found else None
 
 
 def _is_folder(state: str) -> bool:
@@ -143,12 +181,14 @@ def _folder_of(datacenter: str, state: str, known: list[str]) -> Path:
         raise NotFound(f"there is no earlier run and no saved state of {datacenter}; {hint}")
     if state:
         return find_state(datacenter, state)
-    run, kept = last_launched(home() / datacenter), state_folder(datacenter, KEPT)
-    if kept in states_of(datacenter) and (run is None or _is_newer(kept, run)):
-        return kept
-    if run is None:
+    if (folder := _default_folder(datacenter)) is None:
         raise Refused(f"there is no earlier run of {datacenter}; choose a saved state with --state")
-    return run
+    return folder
+
+
+def _default_folder(datacenter: str) -> Path | None:
+    run, kept = last_launched(home() / datacenter), state_folder(datacenter, KEPT)
+    return kept if kept in states_of(datacenter) and (run is None or _is_newer(kept, run)) else run
 
 
 def _is_newer(state: Path, run: Path) -> bool:
@@ -193,9 +233,19 @@ def _check_unchanged(source: str, written: Datacenter, origin: ResumeOrigin) -> 
     digests = list(source_digests(source).values())
     if digests and digests == list(origin.inputs.source.values()):
         return
+    folder = origin.folder
+    which = (
+        "" if folder == _default_folder(launched.name) else f" --state {shell.join([str(folder)])}"
+    )
+    if origin.inputs.source and not _is_same_file(origin.inputs, source):
+        raise Refused(
+            f"{origin.title} of {launched.name} was launched from "
+            f"{next(iter(origin.inputs.source))}, not from {source}; resume it with 'fusion up "
+            f"{launched.name} --resume{which}', or launch {source} without --resume"
+        )
     changed = f"{source} or its base" if len(digests) > 1 else source
     raise Refused(
         f"{changed} has changed since {launched.name} was launched, and a datacenter can't be "
         f"changed when it's resumed; resume it as it was with 'fusion up {launched.name} "
-        "--resume', or launch the file without --resume"
+        f"--resume{which}', or launch the file without --resume"
     )

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from cluster.files.guest_record import read_record_text, record_from_text
 from cluster.files.saved_states.folder import damaged, newer, read_state, store_file
-from cluster.files.saved_states.manifest import LaunchInputs, LaunchOptions, Moment
+from cluster.files.saved_states.manifest import LaunchOptions, Moment
 from cluster.live.actors.stores import LiveStores
 from cluster.live.guest_record.folder import read_record, write_record
 from cluster.live.resume import runs
@@ -35,6 +35,9 @@ from fusion.spec import Datacenter
 
 #: Folder beside the runs in which the stores are prepared.
 _DRAFT = ".resume"
+
+#: Runs and states that a launch remembers as its origins. Older ones count as unrelated work.
+_ANCESTORS = 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +81,9 @@ def restored(origin: ResumeOrigin, options: LaunchOptions) -> Iterator[Restored]
                 if _is_plain(path):
                     flush(path)  # the new run replaces its origin as the one to resume
         policies = digests_of(policy_files(datacenter))
-        inputs: LaunchInputs = replace(origin.inputs, options=options, policies=policies)
+        parent = origin.folder.name if origin.state is None else origin.state.manifest.identity
+        ancestors = (*origin.inputs.ancestors, parent)[-_ANCESTORS:]
+        inputs = replace(origin.inputs, options=options, policies=policies, ancestors=ancestors)
         warnings = (*changes_since(origin.inputs), *[resume.message] * resume.doubtful)
         record = LaunchRecord(
             inputs,

@@ -8,14 +8,16 @@ from pathlib import Path
 
 from cluster.files.datacenter_json import from_json, to_text
 from cluster.live.run.other_version import launched_by_other_version
-from cluster.live.run.run_folder import DATACENTER_FILE
+from cluster.live.run.run_folder import DATACENTER_FILE, SHOWN_NAMES_FILE
 from cluster.system.files import write_atomically
 from fusion.errors import InvalidInput
+from fusion.hosts.shown_names import shown_names
 from fusion.spec import Datacenter, PresentDatacenter
 
 
 def save_datacenter(datacenter: Datacenter, folder: Path) -> None:
     """Write ``datacenter`` to the ``folder`` of its run."""
+    write_atomically(folder / SHOWN_NAMES_FILE, json.dumps(shown_names(datacenter).to_lists()))
     # With this file, the run is the one to resume.
     write_atomically(file_of(folder), to_text(datacenter), is_durable=True)
 
@@ -49,10 +51,8 @@ def load_datacenter(folder: Path, *, with_vms: bool = True) -> PresentDatacenter
     try:
         tree = json.loads(file_of(folder).read_bytes())
         return PresentDatacenter(from_json(tree if with_vms else {**tree, "vms": []}))
-    except FileNotFoundError as error:
+    except (FileNotFoundError, InvalidInput, ValueError) as error:
         raise launched_by_other_version(folder.parent.name) from error
-    except (InvalidInput, ValueError) as error:
-        raise launched_by_other_version(folder.parent.name, "another version") from error
 
 
 class SavedTopology:

@@ -33,7 +33,7 @@ from cluster.telemetry.notifications.receiver import Receiver
 from cluster.telemetry.notifications.syslog import Syslog
 from cluster.telemetry.notifications.webhook import Webhook
 from cluster.telemetry.observe.programs import Program
-from fusion.availability.alarm_rules.receivers import AlarmReceivers
+from fusion.settings.alarm_receivers import AlarmReceivers
 
 log = Logger(__name__)
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-import math
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, ExitStack
+from typing import Protocol
 
 from cluster.live.run.origin import Origin
 from cluster.live.timing.delays import DelayWatch
 from cluster.live.timing.members import MemberKind
+from cluster.live.timing.window import Limits
 from cluster.runtime import wall_clock
 from cluster.runtime.clock import Timer
 
@@ -23,6 +24,12 @@ def until_multiple_s(interval_s: float) -> float:
     Periodic work that is aligned like this wakes a process once for all of it.
     """
     return interval_s - wall_clock.monotonic() % interval_s
+
+
+class Call(Protocol):
+    """Call to another process."""
+
+    def done(self) -> bool: ...
 
 
 class LiveClock:
@@ -84,17 +91,20 @@ class LiveClock:
         self,
         name: str,
         kind: MemberKind = MemberKind.LOOP,
-        silence_s: Callable[[], float] = lambda: math.inf,
+        limits: Callable[[], Limits] = Limits,
     ) -> ExitStack:
         """Have time wait for the running event loop, until the result is closed.
 
-        ``silence_s`` returns the shortest silence of others that the loop takes for a failure.
+        ``limits`` returns those of the loop, apart from the calls of ``hold_for``.
         This clock cannot wait, so it records the delays of the loop.
         """
         self.watch = DelayWatch(self.now, self._speed)
         membership = ExitStack()
         membership.callback(self.watch.stop)
         return membership
+
+    def hold_for(self, call: Call, limit_s: float) -> None:
+        """Keep a slow machine from using up the time limit of a call, where time can wait."""
 
     def wait_for_start(self, name: str, is_kept_down: Callable[[], bool]) -> ExitStack:
         """Have time wait until a process joins as ``name``, or until the result is closed.

@@ -5,12 +5,15 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.page import PauseCause
+from cluster.live.timing.window import HELD_WINDOWS_PER_LIMIT, Limits
 
 if TYPE_CHECKING:
+    from cluster.live.timing.clock import Call
     from cluster.live.timing.shared_clock import SharedClock
     from cluster.live.timing.timers import Timers
 
@@ -20,6 +23,22 @@ START_S = 1.5
 #: A loop has caught up after two turns in a row with less processor time than this. One that always
 #: has work promises after ``_MOST_TURNS``, so that time does not stop.
 _QUIET_TURN_S, _MOST_TURNS = 0.0003, 64
+
+#: Rounds for which a call holds time: those of the shortest time limit, twice, since a round may
+#: not fill its window. A call that takes longer waits for a dead party.
+_HELD_ROUNDS = 2 * HELD_WINDOWS_PER_LIMIT
+
+#: Most calls end within this share of their limit, or this time. Holding time for them would make
+#: a fast datacenter three times as slow.
+_PROMPT_SHARE, _MOST_PROMPT_S = 0.1, 0.05
+
+
+@dataclass(slots=True)
+class _InFlight:
+    call: Call
+    limit_s: float
+    slow_from_s: float
+    rounds_left: int = _HELD_ROUNDS
 
 
 class LoopMembership:
@@ -31,11 +50,13 @@ class LoopMembership:
         timers: Timers,
         name: str,
         kind: MemberKind,
-        silence_s: Callable[[], float],
+        limits: Callable[[], Limits],
     ) -> None:
         self._clock = clock
         self._timers = timers
-        self._silence_s = silence_s
+        self._limits = limits
+        self._promised_at_s = 0.0
+        self._in_flight: list[_InFlight] = []
         self._loop = asyncio.get_running_loop()
         self._members = clock.page.members
         self._slot = self._members.add(name, kind, clock.next_step_s())
@@ -46,6 +67,13 @@ class LoopMembership:
         if self._slot is not None:
             self._members.remove(self._slot)
 
+    def hold_for(self, call: Call, limit_s: float) -> None:
+        """Tell the keeper about ``call`` if it isn't answered at once."""
+        if self._slot is None:  # nothing would ever forget it
+            return
+        slow_from_s = self._clock.now() + min(_PROMPT_SHARE * limit_s, _MOST_PROMPT_S)
+        self._in_flight.append(_InFlight(call, limit_s, slow_from_s))
+
     def _catch_up(self, turns: int = 0, quiet: int = 0, used_s: float = 0.0) -> None:
         """Promise after quiet turns: an overloaded loop still fires its timers on time."""
         if not turns and self._timers.is_due():
@@ -55,8 +83,20 @@ class LoopMembership:
         if quiet < 2 and turns < _MOST_TURNS:
             self._next = self._loop.call_soon(self._catch_up, turns + 1, quiet, now_used_s)
         elif self._slot is not None:
-            self._members.promise(self._slot, self._clock.next_step_s(), self._silence_s())
+            self._promise(self._slot)
             self._next = self._loop.call_later(self._clock.until_step_s(), self._catch_up)
+
+    def _promise(self, slot: int) -> None:
+        now_s, own = self._clock.now(), self._limits()
+        self._in_flight = [it for it in self._in_flight if it.rounds_left and not it.call.done()]
+        slow = [it for it in self._in_flight if now_s > it.slow_from_s]
+        if now_s > self._promised_at_s:  # a round counts only if time has passed
+            for each in slow:
+                each.rounds_left -= 1
+        self._promised_at_s = now_s
+        in_flight_s = min([own.in_flight_s, *(it.limit_s for it in slow)])
+        self._members.set_limits(slot, Limits(own.shortest_s, in_flight_s))
+        self._members.promise(slot, self._clock.next_step_s())
 
 
 class StartMembership:

@@ -13,23 +13,21 @@ import math
 #: still, and after any other. They balance where one round in eight is too short.
 _AFTER_SHORT_ROUND, _AFTER_OTHER_ROUND = 1.4, 0.95
 
-#: Wall time beyond which rounds are not slowed down.
-LONGEST_ROUND_S = 0.33
+#: Bounds of a round in wall time. Event loops keep their timers to a millisecond.
+SHORTEST_ROUND_S, LONGEST_ROUND_S = 2.0**-8, 2.0**-2
 
 
 class Pace:
-    """Estimates by how much rounds have to be slowed down."""
+    """Estimates the wall time that a round needs, whatever the size of the window."""
 
     def __init__(self) -> None:
-        self._estimate = 1.0
+        self._estimate_s = SHORTEST_ROUND_S
 
     @property
-    def slowdown(self) -> float:
+    def least_round_s(self) -> float:
         """A power of two. So all processes still wake together while it changes."""
-        return 2.0 ** math.floor(math.log2(self._estimate))
+        return 2.0 ** math.floor(math.log2(self._estimate_s))
 
-    def note_round(self, usual_s: float, *, was_too_short: bool) -> None:
-        """Take the outcome of a round, which lasts ``usual_s`` of wall time unless it is slowed."""
+    def note_round(self, *, was_too_short: bool) -> None:
         factor = _AFTER_SHORT_ROUND if was_too_short else _AFTER_OTHER_ROUND
-        highest = LONGEST_ROUND_S / usual_s
-        self._estimate = max(1.0, min(self._estimate * factor, highest))
+        self._estimate_s = max(SHORTEST_ROUND_S, min(self._estimate_s * factor, LONGEST_ROUND_S))

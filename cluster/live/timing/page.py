@@ -245,6 +245,15 @@ class TimePage:
         self._request[2] = 0.0
 
     @property
+    def holds(self) -> int:
+        """Number of commands that keep time still, as a pause does."""
+        return int(self._request[5])
+
+    @holds.setter
+    def holds(self, count: int) -> None:
+        self._request[5] = float(count)
+
+    @property
     def speed(self) -> float:
         """Speed that operators have requested; it applies from the end of the grant."""
         return self._request[1]
@@ -255,13 +264,13 @@ class TimePage:
         self._request[2] = 0.0
 
     @property
-    def slowdown(self) -> float:
-        """Factor by which the keeper lengthens the wall time between promises; see ``Pace``."""
-        return self._request[4] or 1.0
+    def least_round_s(self) -> float:
+        """Wall time between promises that the machine needs; see ``Pace``."""
+        return self._request[4]
 
-    @slowdown.setter
-    def slowdown(self, factor: float) -> None:
-        self._request[4] = factor
+    @least_round_s.setter
+    def least_round_s(self, round_s: float) -> None:
+        self._request[4] = round_s
 
     def keep_date(self) -> None:
         """Have time make up for its waits from now on, until a pause or a new speed."""

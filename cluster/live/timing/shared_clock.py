@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import math
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, ExitStack
@@ -12,10 +13,11 @@ from cluster.live.run.origin import Origin
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RunState
 from cluster.live.timing import timers
-from cluster.live.timing.clock import POLL_S, LiveClock, until_multiple_s
+from cluster.live.timing.clock import POLL_S, Call, LiveClock, until_multiple_s
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.membership import LoopMembership, StartMembership
 from cluster.live.timing.page import Grant, TimePage
+from cluster.live.timing.window import Limits
 from cluster.runtime import wall_clock
 from cluster.runtime.clock import Timer
 
@@ -37,6 +39,7 @@ class SharedClock(LiveClock):
         self._has_ended = has_ended
         self._known = (-math.inf, page.grant)  # with the end of the grant in wall time
         self._timers = timers.TimersOfLoops(self.now, self._wait_s)
+        self._memberships: dict[asyncio.AbstractEventLoop, LoopMembership] = {}
 
     @property
     def speed(self) -> float:
@@ -74,12 +77,19 @@ class SharedClock(LiveClock):
         self,
         name: str,
         kind: MemberKind = MemberKind.LOOP,
-        silence_s: Callable[[], float] = lambda: math.inf,
+        limits: Callable[[], Limits] = Limits,
     ) -> ExitStack:
         membership = ExitStack()
-        loop = LoopMembership(self, self._timers.of_running_loop(), name, kind, silence_s)
-        membership.callback(loop.leave)
+        own = LoopMembership(self, self._timers.of_running_loop(), name, kind, limits)
+        loop = asyncio.get_running_loop()
+        self._memberships[loop] = own
+        membership.callback(self._memberships.pop, loop, None)
+        membership.callback(own.leave)
         return membership
+
+    def hold_for(self, call: Call, limit_s: float) -> None:
+        if own := self._memberships.get(asyncio.get_running_loop()):
+            own.hold_for(call, limit_s)
 
     def wait_for_start(self, name: str, is_kept_down: Callable[[], bool]) -> ExitStack:
         membership = ExitStack()
@@ -93,7 +103,7 @@ class SharedClock(LiveClock):
 
     def _round_s(self, grant: Grant) -> float:
         """Return the wall time between two promises of a member."""
-        return grant.step_wall_s * self.page.slowdown
+        return max(grant.step_wall_s, self.page.least_round_s)
 
     def _grant(self) -> tuple[float, Grant]:
         """Return the monotonic instant with its grant. A grant is valid until its end."""

@@ -8,6 +8,7 @@ from operator import attrgetter
 
 from cluster.live.timing.members import Member, MemberKind, MemberTable
 from cluster.live.timing.stopwatch import ProcessStopwatch
+from cluster.live.timing.window import Limits
 from cluster.runtime.log import Logger
 from cluster.system.process_errors import UnknownProcessError
 from cluster.system.processes import ProcessStatus, status_of
@@ -33,11 +34,11 @@ class _Delay:
 
 @dataclass(frozen=True, slots=True)
 class Slowest:
-    """Member with the earliest promise that counts, and the shortest silence of all members."""
+    """Member with the earliest promise that counts, and the shortest limits of all members."""
 
     member: Member | None
     is_stopped: bool
-    silence_s: float
+    limits: Limits
 
     @property
     def promise_s(self) -> float:
@@ -58,11 +59,14 @@ class MemberWatch:
         pids = {member.pid for member in members}
         has_joined, self._pids = not pids <= self._pids, pids
         earlier, self._delays = self._delays, {}
-        silence_s = min((member.silence_s for member in members), default=math.inf)
+        limits = Limits(
+            min((member.shortest_s for member in members), default=math.inf),
+            min((member.in_flight_s for member in members), default=math.inf),
+        )
         slowest: Slowest | None = None
         for member in sorted(members, key=attrgetter("promise_s")):
             if member.promise_s >= now_s:
-                return slowest or Slowest(member, False, silence_s)
+                return slowest or Slowest(member, False, limits)
             try:
                 process = status_of(int(member.pid))
             except UnknownProcessError:  # it may be running, so time waits for it
@@ -77,10 +81,10 @@ class MemberWatch:
             )
             is_awaited = self._is_awaited(member, delay, elapsed_s, has_joined)
             if is_awaited and slowest is None:
-                slowest = Slowest(member, process.stopped, silence_s)
+                slowest = Slowest(member, process.stopped, limits)
                 if delay.waited_s < _BRIEF_DELAY_S:
                     break
-        return slowest or Slowest(None, False, silence_s)
+        return slowest or Slowest(None, False, limits)
 
     def _is_awaited(
         self, member: Member, delay: _Delay, elapsed_s: float, has_joined: bool

@@ -39,7 +39,7 @@ def status_of(clock: LiveClock) -> TimeStatus:
         report = report.with_standstill(cause, still_s)
         if cause in OF_THE_MACHINE:
             share = max(0.0, share - still_s / RECENT_S)
-    paused = stands_still and (page.paused or cause is PauseCause.PAUSED)
+    paused = stands_still and (page.paused or page.holds > 0 or cause is PauseCause.PAUSED)
     waits_for_disk = cause is PauseCause.DISK
     return TimeStatus(
         now_s=clock.now(),

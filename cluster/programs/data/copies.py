@@ -22,7 +22,7 @@ from cluster.programs.supervisor import Supervisor
 from cluster.system.files import remove_folder
 from fusion.errors import Refused
 from fusion.programs.data import DataOrder, DataStep
-from fusion.programs.spec import MOST_VMS
+from fusion.settings.programs import MOST_VMS
 
 _COPIED = "its DATA is being copied"
 

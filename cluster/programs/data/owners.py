@@ -13,7 +13,7 @@ from cluster.programs.guest import Guest
 from cluster.programs.init import DATA
 from cluster.programs.logs import Entry
 from cluster.programs.supervisor import Supervisor
-from fusion.programs.spec import ProgramSpec
+from fusion.settings.programs import ProgramSpec
 
 #: Target within the DATA of any VM and run: links of clones led to the disk of their source.
 _OLD_LINK = re.compile(r"/(?:.*/)?(?:run|fusion)-[^/]+/programs/data/[^/]+(.*)")

@@ -27,6 +27,7 @@ from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.quiet import SkipConditions
 from cluster.runtime.role import Role
+from cluster.runtime.routine_counters import Attributes, RoutineCounters
 from cluster.runtime.stores import CopiedStores
 from cluster.telemetry.metrics.active_standby import NodeMetrics, NodeView
 from fusion.policy import active_standby
@@ -177,6 +178,9 @@ class PairNode:
             role.generation, role.stored = replica.generation, replica.stored
             role.disk_error = self._disk_error or replica.disk_error
         return role
+
+    def routine_counters(self) -> list[RoutineCounters]:
+        return [Attributes(self._waits, "ended", "total_s")]
 
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
         if self._replication is not None:

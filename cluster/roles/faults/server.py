@@ -50,7 +50,8 @@ class FaultServer(FaultsServicer):
 
     @unary
     async def ListFaults(self, request: pb.ListFaultsRequest) -> pb.ActiveFaults:
-        return pb.ActiveFaults(faults=map(started_message, await self._control.under_way()))
+        found = await self._control.under_way(only=request.only)
+        return pb.ActiveFaults(faults=map(started_message, found))
 
     @unary
     async def ListRecentFaults(self, request: pb.ListFaultsRequest) -> pb.RecentFaults:

@@ -288,7 +288,7 @@ class ClientLog:
         count = self.count - self.summed
         sums = self._sums_with(count, since_s)
         for row, (like, times) in repeated.items():
-            sums[row] = replace(sums[row], sums=sums[row].sums.repeated(like, times, lasting_s))
+            sums[row] = sums[row].repeated(like, times, lasting_s)
         self._replace(count, sums)
         self.skipped_s += lasting_s
 

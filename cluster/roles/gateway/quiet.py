@@ -89,9 +89,9 @@ class QuietClients:
             if not pattern.is_answered:
                 due = round(skip.lasting_s / self._facts.clients[row].every_s)
                 self._log.turns.of_client[row].miss(due - count)
-            latency_s = float(last["ended_s"] - last["sent_s"])
+            latencies_s = (pattern.attempts["ended_s"] - pattern.attempts["sent_s"]).tolist()
             self._counters[row].repeat(
-                count, RequestOutcome(last["outcome"]), latency_s, skip.lasting_s
+                count, RequestOutcome(last["outcome"]), latencies_s, skip.lasting_s
             )
         self._log.skip(repeated, skip.lasting_s, self._facts.since_s)
 

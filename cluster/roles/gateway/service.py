@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Iterator, Sequence
 from typing import Any
 
 from cluster.roles.gateway.added_clients import AddedClients
@@ -22,6 +22,7 @@ from cluster.rpc.errors import unary, unary_with_context
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayServicer
 from cluster.runtime.clock import Clock
+from fusion.base.names import narrowed
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.vms.guest.client_log import Attempts, RequestOutcome
 from fusion.vms.guest.client_sums import ClientSums
@@ -44,6 +45,7 @@ class GatewayService(GatewayServicer):
         self._guests = guests
         self._facts = facts
         self._clock = clock
+        self._row_of: dict[str, int] = {}
         #: Set once the gateway runs its clients.
         self.added: AddedClients | None = None
         #: Set where VMs may be served by another site.
@@ -73,10 +75,7 @@ class GatewayService(GatewayServicer):
     async def ReadClients(
         self, request: pb.ReadClientsRequest, context: Any
     ) -> pb.ReadClientsReply:
-        rows = self._rows(list(request.names))
-        if request.only:
-            specs = self._facts.clients
-            rows = [row for row in rows if specs[row].name == request.only]
+        rows = self._rows(list(request.names), request.only)
         now_s = self._facts.now_s
         # Read before the ledgers, which must contain all of their entries.
         attempts, sums = self._facts.attempts(), self._facts.sums
@@ -112,14 +111,15 @@ class GatewayService(GatewayServicer):
             raise Refused("the gateway is starting; try again")
         return self.added
 
-    def _rows(self, names: list[str]) -> list[int]:
-        row_of = {client.name: row for row, client in enumerate(self._facts.clients)}
+    def _rows(self, names: list[str], only: str = "") -> list[int]:
+        row_of, clients = self._row_of, self._facts.clients
+        row_of.update((clients[row].name, row) for row in range(len(row_of), len(clients)))  # added
         unknown = [name for name in names if name not in row_of]
         if unknown:
             raise NotFound(f"client {unknown[0]} not found; 'fusion client list' shows all clients")
         if names:
-            return [row_of[name] for name in names]
-        return [row for row in row_of.values() if not self._facts.has_ended(row)]
+            return [row_of[name] for name in names if only in ("", name)]
+        return [row for row in narrowed(row_of, only).values() if not self._facts.has_ended(row)]
 
     def _client(
         self, row: int, summed: ClientSums, attempts: Attempts, now_s: float, with_gaps: bool
@@ -183,6 +183,20 @@ class GatewayService(GatewayServicer):
         await asyncio.gather(*map(verify_site, by_site))
 
 
+def _sums_messages(clients: Sequence[ClientSums]) -> Iterator[pb.ReadAttemptsReply.Sums]:
+    for row, sums in enumerate(each.sums for each in clients):
+        if sums.open_gap is not None:
+            session, since_s, ended_s = sums.open_gap
+            yield pb.ReadAttemptsReply.Sums(
+                client=row,
+                first_answer_s=sums.first_answer_s,
+                long_gaps=(pb.ReadClientsReply.Gap(from_s=a, to_s=b) for a, b in sums.long_gaps),
+                session=session,
+                unanswered_since_s=since_s,
+                last_ended_s=ended_s,
+            )
+
+
 def attempts_answer(
     facts: GatewayInspection, request: pb.ReadAttemptsRequest
 ) -> pb.ReadAttemptsReply:
@@ -190,6 +204,7 @@ def attempts_answer(
     after = min(request.after, facts.position)
     attempts = facts.attempts_since(after)
     new = facts.clients[request.clients :] if request.HasField("clients") else ()
+    summed = facts.position - after - len(attempts)
     return pb.ReadAttemptsReply(
         position=facts.position,
         now_s=facts.now_s,
@@ -200,7 +215,8 @@ def attempts_answer(
         session=attempts["session"].tolist(),
         current_session=facts.session,
         new_clients=map(client_to_message, new),
-        summed=facts.position - after - len(attempts),
+        summed=summed,
+        sums=_sums_messages(facts.sums) if summed else (),
         skipped_s=facts.skipped_s,
         turns=[
             pb.ReadAttemptsReply.Turns(

@@ -16,9 +16,9 @@ from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.tasks import OPEN
+from fusion.base.volume_id import VolumeId
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.memory_images import MemoryImageKey
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.states import VmState
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sqlite3
 
 from cluster.roles.storage.write_batch import WriteBatch
-from fusion.storage.volume_id import VolumeId
+from fusion.base.volume_id import VolumeId
 from fusion.storage.volumes import Volume
 
 ATTACHMENT_TABLES = """

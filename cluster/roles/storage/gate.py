@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from cluster.rpc.errors import Silent
+from fusion.base.volume_id import VolumeId
 from fusion.errors import Refused
 from fusion.storage.pool_spec import Condition
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volume, Volumes
 
 if TYPE_CHECKING:  # few datacenters have pools

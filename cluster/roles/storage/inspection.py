@@ -13,6 +13,7 @@ from cluster.roles.storage.guest_loads import GuestLoads
 from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.write_order import Sender
 from fusion.arrays import Ints
+from fusion.base.volume_id import VolumeId
 from fusion.storage.attachments import Attachment
 from fusion.storage.blocks import Blocks
 from fusion.storage.datastores import DatastoreUse
@@ -22,7 +23,6 @@ from fusion.storage.load_sharing import Wanted
 from fusion.storage.memory_images import MemoryImageKey
 from fusion.storage.reservations import ReservationCommand
 from fusion.storage.shared_volumes import SharedVolume
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volume
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.guest.block_ranges import StoredBlock, appended_entry
@@ -174,9 +174,6 @@ class ArrayInspection:
             return ()
         return volume.blocks.keys() if volume.parent is None else visible(volume).keys()
 
-    def has_block(self, vm_number: int, index: int, offset: int) -> bool:
-        return offset in self.offsets(vm_number, index)
-
     def data(self, vm_number: int, index: int, offset: int) -> bytes | None:
         """Return the data of a block, or ``None``. Raises if the array is dead."""
         volume = self._controller.volumes.get(vm_number, index)
@@ -198,14 +195,6 @@ class ArrayInspection:
         volume = self._controller.volumes.get(vm_number, index)
         return None if volume is None else volume.id
 
-    def volume_data(self, volume_id: VolumeId) -> set[bytes] | None:
-        """Return the data of all blocks of a volume, ``None`` if it does not exist."""
-        volume = self._controller.volumes.known(volume_id)
-        if volume is None:
-            return None
-        blocks = self._controller.history.read(volume, 0, MAX_SIZE_BYTES)
-        return {block.data for block in blocks}
-
     def volume_bytes(self) -> dict[str, int]:
         """Return the space that volumes take with their snapshots, by datastore."""
         allocated = self._controller.history.snapshots.allocated_bytes
@@ -214,19 +203,19 @@ class ArrayInspection:
             total[volume.disk.datastore] += allocated(volume)
         return total
 
-    def volume_uses(self) -> dict[VolumeId, int]:
-        """Return the space that each volume takes with its snapshots."""
+    def volume_uses(self, ids: Sequence[VolumeId]) -> dict[VolumeId, int]:
+        """Return the space that each of these volumes takes with its snapshots."""
         allocated = self._controller.history.snapshots.allocated_bytes
-        return {volume.id: allocated(volume) for volume in self._controller.volumes.all()}
+        return {volume.id: allocated(volume) for volume in self._controller.volumes.select(ids)}
 
     def snapshot_uses(self, vm_number: int) -> dict[int, int]:
         """Return the space of each snapshot of a VM, by number."""
         uses = self._controller.history.of_vm(vm_number)
         return {use.snapshot: use.stored_bytes for use in uses}
 
-    def volume_snapshot_uses(self) -> dict[int, int]:
-        """Return the space of each snapshot of a single volume, by number."""
-        layers = self._controller.history.snapshots.layers()
+    def volume_snapshot_uses(self, ids: Sequence[VolumeId]) -> dict[int, int]:
+        """Return the space of each snapshot of these single volumes, by number."""
+        layers = self._controller.history.snapshots.layers(ids)
         return {
             layer.snapshot: layer.blocks.total_bytes
             for layer in layers
@@ -328,8 +317,8 @@ class ArrayInspection:
         volume = self._controller.volumes.get(vm_number, index)
         return "" if volume is None else volume.disk.datastore
 
-    def datastores(self) -> tuple[DatastoreUse, ...]:
-        return self._controller.volumes.use()
+    def datastores(self, names: Sequence[str] = ()) -> tuple[DatastoreUse, ...]:
+        return self._controller.volumes.use(names)
 
 
 def _content(pieces: Sequence[Piece]) -> Content:

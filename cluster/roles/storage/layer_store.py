@@ -9,6 +9,7 @@ from typing import Any
 
 from cluster.roles.storage.block_store import BlockStore, Where
 from cluster.roles.storage.write_batch import WriteBatch
+from fusion.base.volume_id import VolumeId
 from fusion.storage.layers import (
     Changes,
     Copied,
@@ -21,7 +22,6 @@ from fusion.storage.layers import (
     position,
 )
 from fusion.storage.snapshots import LayerRow
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.guest.block_ranges import StoredBlock
 
 LAYER_TABLES = """

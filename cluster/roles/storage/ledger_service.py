@@ -9,9 +9,9 @@ from cluster.roles.storage.gate import VolumeGate
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import stored_ledgers_pb2 as pb
 from cluster.rpc.v1.stored_ledgers_pb2_grpc import StoredLedgersServicer
+from fusion.base.volume_id import VolumeId
 from fusion.storage.pool_spec import Condition
 from fusion.storage.stored_ledgers import entries_by_client
-from fusion.storage.volume_id import VolumeId
 
 
 class LedgerService(StoredLedgersServicer):

@@ -116,15 +116,6 @@ class MemoryImageController:
             if key.epoch
         }
 
-    def check_gone(self, vm_number: int, image_epoch: int) -> None:
-        """Raise ``Refused`` while an image of that epoch is valid, or may become valid."""
-        epoch = self._locks.epoch(vm_number)
-        if epoch <= image_epoch:
-            raise Refused(
-                f"VM {vm_id(vm_number)} is at epoch {epoch} here: its memory image for epoch "
-                f"{image_epoch} will be dropped when a higher epoch starts"
-            )
-
     def lacks_parts(self, vm_number: int, image_epoch: int) -> bool:
         """Return whether there is an image of that epoch, and some of its parts are missing."""
         image = self.memories.of_vm(vm_number).get(MemoryImageKey(vm_number, image_epoch))

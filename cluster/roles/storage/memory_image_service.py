@@ -71,11 +71,6 @@ class MemoryImageService(images_pb2_grpc.ImagesServicer):
             yield pb.ReadMemoryReply(part=pb.MemoryPart(**found._asdict()))
             part += 1
 
-    @unary
-    async def DropMemory(self, request: pb.DropMemoryRequest) -> pb.DropMemoryReply:
-        self._images.check_gone(request.vm_number, request.image_epoch)
-        return pb.DropMemoryReply()
-
 
 def _queue(key: MemoryImageKey) -> int:
     """Return the number under which channels order the transfers of an image.

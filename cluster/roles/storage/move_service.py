@@ -14,9 +14,9 @@ from cluster.rpc.v1 import storage_pb2, volume_moves_pb2_grpc
 from cluster.rpc.v1 import volume_moves_pb2 as pb
 from cluster.runtime.clock import Clock
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
+from fusion.base.volume_id import VolumeId
 from fusion.errors import NotFound, Refused
 from fusion.storage.changed_blocks import ChangedBlocks
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volume
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.guest.block_ranges import StoredBlock

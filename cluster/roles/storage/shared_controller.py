@@ -8,12 +8,12 @@ from functools import partial
 from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.write_order import MemberOrder, Sender
 from cluster.runtime.hooks import Event
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput, Refused, ReservationConflict
 from fusion.storage.attachments import Attachment, Attachments
 from fusion.storage.locks import Locks
 from fusion.storage.reservations import Reservation, ReservationCommand
 from fusion.storage.shared_volumes import SharedVolume, SharedVolumes
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volumes
 from fusion.vms.states import vm_id
 

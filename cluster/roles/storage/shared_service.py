@@ -16,10 +16,10 @@ from cluster.rpc.v1 import shared_volumes_pb2_grpc, volumes_pb2
 from cluster.runtime.clock import Clock
 from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
+from fusion.base.volume_id import VolumeId
 from fusion.storage.attachments import Attachment, Attachments
 from fusion.storage.reservations import ReservationCommand
 from fusion.storage.shared_volumes import SharedVolume
-from fusion.storage.volume_id import VolumeId
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.states import vm_id
 

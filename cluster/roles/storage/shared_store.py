@@ -6,10 +6,10 @@ import json
 import sqlite3
 
 from cluster.roles.storage.write_batch import WriteBatch
+from fusion.base.volume_id import VolumeId
 from fusion.storage.attachments import Attachment
 from fusion.storage.reservations import Reservation, ReservationType
 from fusion.storage.shared_volumes import SharedVolume, SharedVolumes
-from fusion.storage.volume_id import VolumeId
 
 SHARED_TABLES = """
 CREATE TABLE shared_attachments (

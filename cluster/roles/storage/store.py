@@ -27,8 +27,8 @@ from cluster.roles.storage.swap_store import SWAP_TABLES, SwapStore
 from cluster.roles.storage.used_data_store import UsedDataStore
 from cluster.roles.storage.write_batch import WriteBatch
 from cluster.runtime.stores import Stores, opening
+from fusion.base.volume_id import VolumeId
 from fusion.storage.attached_volumes import PRESENT
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk, Volume
 from fusion.vms.guest.block_ranges import StoredBlock
 

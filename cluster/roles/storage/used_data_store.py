@@ -6,7 +6,7 @@ import sqlite3
 from collections.abc import Iterable
 
 from cluster.roles.storage.write_batch import WriteBatch
-from fusion.storage.volume_id import VolumeId
+from fusion.base.volume_id import VolumeId
 from fusion.storage.volumes import Disk
 
 # The first share adds the table, so that other arrays send nothing more to their standbys.

@@ -7,10 +7,10 @@ from typing import NamedTuple
 
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.store import ArrayStore
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.storage.layers import visible
 from fusion.storage.memory_images import MemoryImage
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volume_snapshots import VolumeSnapshots, clear, fill
 from fusion.storage.volumes import Disk, Volume
 from fusion.units import MAX_SIZE_BYTES
@@ -40,11 +40,11 @@ class VolumeContents:
 
     # --- snapshots
 
-    def all(self) -> list[VolumeSnapshotUse]:
-        """Return the snapshots of single volumes."""
+    def all(self, ids: Sequence[VolumeId] = ()) -> list[VolumeSnapshotUse]:
+        """Return the snapshots of the single volumes ``ids``, or of all if it is empty."""
         return [
             VolumeSnapshotUse(layer.snapshot, layer.stored_bytes)
-            for layer in self._history.snapshots.layers()
+            for layer in self._history.snapshots.layers(ids)
             if layer.alone and layer.snapshot
         ]
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -9,9 +10,9 @@ import numpy as np
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.store import ArrayStore
 from cluster.roles.storage.volume_contents import VolumeContents
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput, Refused
 from fusion.storage.attachments import Attachment, Attachments
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk
 from fusion.vms.states import vm_id
 
@@ -36,10 +37,11 @@ class VolumeController:
         #: Snapshots of single volumes, and what they contain.
         self.contents = VolumeContents(controller, store)
 
-    def all(self) -> list[VolumeUse]:
+    def all(self, ids: Sequence[VolumeId] = ()) -> list[VolumeUse]:
+        """Return the space of the volumes ``ids``, or of all if it is empty."""
         return [
             VolumeUse(volume.id, self._snapshots.allocated_bytes(volume))
-            for volume in self._volumes.all()
+            for volume in self._volumes.select(ids)
         ]
 
     def create(self, volume_id: VolumeId, disk: Disk) -> None:

@@ -13,9 +13,9 @@ from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.runtime.clock import Clock
 from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
+from fusion.base.volume_id import VolumeId
 from fusion.storage.attachments import Attachment
 from fusion.storage.pool_spec import shared_owner
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.guest.block_ranges import StoredBlock
@@ -95,7 +95,7 @@ class VolumeService(volumes_pb2_grpc.ArrayVolumesServicer):
 
     @unary
     async def ListVolumes(self, request: pb.ListVolumesRequest) -> pb.ListVolumesReply:
-        found = self._volumes.all()
+        found = self._volumes.all([*map(_id, request.volumes)])
         return pb.ListVolumesReply(
             number=[each.id.number for each in found],
             index=[each.id.place for each in found],
@@ -119,7 +119,7 @@ class VolumeService(volumes_pb2_grpc.ArrayVolumesServicer):
     async def ListVolumeSnapshots(
         self, request: pb.ListVolumeSnapshotsRequest
     ) -> pb.ListVolumeSnapshotsReply:
-        found = self._contents.all()
+        found = self._contents.all([*map(_id, request.volumes)])
         return pb.ListVolumeSnapshotsReply(
             snapshot=[each.snapshot for each in found],
             stored_bytes=[each.stored_bytes for each in found],

@@ -9,7 +9,6 @@ from cluster.roles.vrm.interfaces.autostarts import Autostarts, NoAutostarts
 from cluster.roles.vrm.interfaces.balancing import Balancing, NoBalancing
 from cluster.roles.vrm.interfaces.disk_copies import DiskCopies, NoDiskCopies
 from cluster.roles.vrm.interfaces.guest_clusters import GuestClusters, NoGuestClusters
-from cluster.roles.vrm.interfaces.launch import Launch, NoLaunch
 from cluster.roles.vrm.interfaces.linked_clones import LinkedClones, NoLinkedClones
 from cluster.roles.vrm.interfaces.management import AlwaysUp, Management
 from cluster.roles.vrm.interfaces.pools import NoPools, Pools
@@ -80,7 +79,6 @@ class Core:
     guest_clusters: GuestClusters = field(default_factory=NoGuestClusters)
     resume: Resume = field(default_factory=NoResume)
     autostarts: Autostarts = field(default_factory=NoAutostarts)
-    launch: Launch = field(default_factory=NoLaunch)
     program_data: ProgramData = field(default_factory=NoPrograms)
     switch: Switch = field(default_factory=NoSwitch)
     balancing: Balancing = field(default_factory=NoBalancing)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -194,15 +194,13 @@ def vm_use(inventory: Inventory, vms: Sequence[Vm]) -> dict[str, list[float]]:
 def cluster_answer(inventory: Inventory, cluster: ClusterSpec) -> vrm_pb2.Cluster:
     figures, usage = inventory.host_figures, inventory.usage.hosts
     rows = [host.row for host in inventory.hosts_of(cluster.name)]
-    vms = [vm for vm in inventory.vms.values() if vm.spec.cluster == cluster.name]
+    vms = inventory.vms_of(cluster.name)
 
     def total(column: NDArray[np.float64] | NDArray[np.int64]) -> float:
         return float(column[rows].sum())
 
     answer = cluster_to_message(cluster)
-    # The store has no policies, since a resume may name other files.
-    policies = {each.name: each.policy for each in inventory.datacenter.clusters}
-    answer.policy = re.split(r"[/\\]", policies.get(cluster.name, ""))[-1]
+    answer.policy = re.split(r"[/\\]", inventory.policies.get(cluster.name, ""))[-1]
     answer.hosts = len(rows)
     answer.hosts_normal = int((figures.state[rows] == HOST_STATES[HostState.NORMAL]).sum())
     answer.hosts_standby = sum(host.standby for host in inventory.hosts_of(cluster.name))
@@ -315,11 +313,14 @@ def datastore_answers(
     reply: storage_pb2.ListDatastoresReply | None,
     closed: Mapping[str, str],
     present: Datacenter,
+    names: Collection[str] = (),
 ) -> list[vrm_pb2.Datastore]:
-    """Return the datastores of ``array``; without a reply, nothing about their use."""
+    """Return the datastores of ``array``, or those in ``names``. Their use is in ``reply``."""
     uses = {} if reply is None else {each.name: each for each in reply.datastores}
     answers, with_disks = [], set(present.hosts_with_disks if array.on_hosts else ())
     for each in array.datastores:
+        if names and each.name not in names:
+            continue
         hosts = [host for host in each.pool.hosts if host in with_disks] if each.pool else []
         if each.pool and not hosts:
             continue  # it was removed with its host

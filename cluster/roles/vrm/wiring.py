@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from cluster.roles.vrm import recovery
 from cluster.roles.vrm.accounts.service import AccountsService
@@ -13,6 +14,7 @@ from cluster.roles.vrm.api.full_names import FullNames
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.api.observation import Observation
 from cluster.roles.vrm.assembly import entry_points, storage
+from cluster.roles.vrm.assembly.busy_tasks import declare_busy_tasks
 from cluster.roles.vrm.assembly.compute import ComputeParts
 from cluster.roles.vrm.assembly.scheduling import SchedulingParts
 from cluster.roles.vrm.core import Core
@@ -117,6 +119,8 @@ class Wiring:
                 core, compute, self._reports, restarted=self._handle_host_restart
             ),
         )
+        # It comes last, since the others name the tasks that only wait.
+        core.hooks.add_skip_conditions.follow(partial(declare_busy_tasks, core))
         #: Adds the VRM's services to a server.
         self.register = core.published.register
         #: Returns the metrics and scrape targets as they are now.

@@ -74,11 +74,6 @@ class AgentStub:
                 request_serializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.ReconfigureVmRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.VmReply.FromString,
                 _registered_method=True)
-        self.SetVmCpu = channel.unary_unary(
-                '/fusion.v1.Agent/SetVmCpu',
-                request_serializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.SetVmCpuRequest.SerializeToString,
-                response_deserializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.VmReply.FromString,
-                _registered_method=True)
         self.DiscardVms = channel.unary_unary(
                 '/fusion.v1.Agent/DiscardVms',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.DiscardVmsRequest.SerializeToString,
@@ -228,13 +223,6 @@ class AgentServicer:
     def ReconfigureVm(self, request, context):
         """Changes the fields of a VM that the mask names; those that need a stopped VM are refused while
         it runs.
-        """
-        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
-        context.set_details('Method not implemented!')
-        raise NotImplementedError('Method not implemented!')
-
-    def SetVmCpu(self, request, context):
-        """For older callers: ReconfigureVm of all CPU settings.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -426,11 +414,6 @@ def add_AgentServicer_to_server(servicer, server):
             'ReconfigureVm': grpc.unary_unary_rpc_method_handler(
                     servicer.ReconfigureVm,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.ReconfigureVmRequest.FromString,
-                    response_serializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.VmReply.SerializeToString,
-            ),
-            'SetVmCpu': grpc.unary_unary_rpc_method_handler(
-                    servicer.SetVmCpu,
-                    request_deserializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.SetVmCpuRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_agent__pb2.VmReply.SerializeToString,
             ),
             'DiscardVms': grpc.unary_unary_rpc_method_handler(
@@ -744,33 +727,6 @@ class Agent:
             target,
             '/fusion.v1.Agent/ReconfigureVm',
             cluster_dot_rpc_dot_v1_dot_agent__pb2.ReconfigureVmRequest.SerializeToString,
-            cluster_dot_rpc_dot_v1_dot_agent__pb2.VmReply.FromString,
-            options,
-            channel_credentials,
-            insecure,
-            call_credentials,
-            compression,
-            wait_for_ready,
-            timeout,
-            metadata,
-            _registered_method=True)
-
-    @staticmethod
-    def SetVmCpu(request,
-            target,
-            options=(),
-            channel_credentials=None,
-            call_credentials=None,
-            insecure=False,
-            compression=None,
-            wait_for_ready=None,
-            timeout=None,
-            metadata=None):
-        return grpc.experimental.unary_unary(
-            request,
-            target,
-            '/fusion.v1.Agent/SetVmCpu',
-            cluster_dot_rpc_dot_v1_dot_agent__pb2.SetVmCpuRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_agent__pb2.VmReply.FromString,
             options,
             channel_credentials,

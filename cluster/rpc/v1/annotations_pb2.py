@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from cluster.rpc.v1 import common_pb2 as cluster_dot_rpc_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n cluster/rpc/v1/annotations.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\">\n\nAnnotation\x12\x0e\n\x06object\x18\x01 \x01(\t\x12 \n\x06labels\x18\x02 \x03(\x0b\x32\x10.fusion.v1.Label\"(\n\x16ListAnnotationsRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\"E\n\x17ListAnnotationsResponse\x12*\n\x0b\x61nnotations\x18\x01 \x03(\x0b\x32\x15.fusion.v1.Annotation\"\x18\n\x16SaveAnnotationResponse\"\x16\n\x14WaitForStatesRequest\"\'\n\x15WaitForStatesResponse\x12\x0e\n\x06waited\x18\x01 \x01(\x08\x32\x87\x02\n\x0b\x41nnotations\x12X\n\x0fListAnnotations\x12!.fusion.v1.ListAnnotationsRequest\x1a\".fusion.v1.ListAnnotationsResponse\x12J\n\x0eSaveAnnotation\x12\x15.fusion.v1.Annotation\x1a!.fusion.v1.SaveAnnotationResponse\x12R\n\rWaitForStates\x12\x1f.fusion.v1.WaitForStatesRequest\x1a .fusion.v1.WaitForStatesResponseB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n cluster/rpc/v1/annotations.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\">\n\nAnnotation\x12\x0e\n\x06object\x18\x01 \x01(\t\x12 \n\x06labels\x18\x02 \x03(\x0b\x32\x10.fusion.v1.Label\"8\n\x16ListAnnotationsRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\x12\x0e\n\x06object\x18\x02 \x01(\t\"E\n\x17ListAnnotationsResponse\x12*\n\x0b\x61nnotations\x18\x01 \x03(\x0b\x32\x15.fusion.v1.Annotation\"\x18\n\x16SaveAnnotationResponse\"\x16\n\x14WaitForStatesRequest\"\'\n\x15WaitForStatesResponse\x12\x0e\n\x06waited\x18\x01 \x01(\x08\x32\x87\x02\n\x0b\x41nnotations\x12X\n\x0fListAnnotations\x12!.fusion.v1.ListAnnotationsRequest\x1a\".fusion.v1.ListAnnotationsResponse\x12J\n\x0eSaveAnnotation\x12\x15.fusion.v1.Annotation\x1a!.fusion.v1.SaveAnnotationResponse\x12R\n\rWaitForStates\x12\x1f.fusion.v1.WaitForStatesRequest\x1a .fusion.v1.WaitForStatesResponseB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -36,15 +36,15 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_ANNOTATION']._serialized_start=76
   _globals['_ANNOTATION']._serialized_end=138
   _globals['_LISTANNOTATIONSREQUEST']._serialized_start=140
-  _globals['_LISTANNOTATIONSREQUEST']._serialized_end=180
-  _globals['_LISTANNOTATIONSRESPONSE']._serialized_start=182
-  _globals['_LISTANNOTATIONSRESPONSE']._serialized_end=251
-  _globals['_SAVEANNOTATIONRESPONSE']._serialized_start=253
-  _globals['_SAVEANNOTATIONRESPONSE']._serialized_end=277
-  _globals['_WAITFORSTATESREQUEST']._serialized_start=279
-  _globals['_WAITFORSTATESREQUEST']._serialized_end=301
-  _globals['_WAITFORSTATESRESPONSE']._serialized_start=303
-  _globals['_WAITFORSTATESRESPONSE']._serialized_end=342
-  _globals['_ANNOTATIONS']._serialized_start=345
-  _globals['_ANNOTATIONS']._serialized_end=608
+  _globals['_LISTANNOTATIONSREQUEST']._serialized_end=196
+  _globals['_LISTANNOTATIONSRESPONSE']._serialized_start=198
+  _globals['_LISTANNOTATIONSRESPONSE']._serialized_end=267
+  _globals['_SAVEANNOTATIONRESPONSE']._serialized_start=269
+  _globals['_SAVEANNOTATIONRESPONSE']._serialized_end=293
+  _globals['_WAITFORSTATESREQUEST']._serialized_start=295
+  _globals['_WAITFORSTATESREQUEST']._serialized_end=317
+  _globals['_WAITFORSTATESRESPONSE']._serialized_start=319
+  _globals['_WAITFORSTATESRESPONSE']._serialized_end=358
+  _globals['_ANNOTATIONS']._serialized_start=361
+  _globals['_ANNOTATIONS']._serialized_end=624
 # @@protoc_insertion_point(module_scope)

@@ -27,7 +27,7 @@ from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 from google.protobuf import field_mask_pb2 as google_dot_protobuf_dot_field__mask__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63luster/rpc/v1/clones.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\x1a\x18\x63luster/rpc/v1/vrm.proto\x1a google/protobuf/field_mask.proto\"\xcb\x01\n\rCloneSettings\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05\x63ount\x18\x02 \x01(\r\x12\x0e\n\x06linked\x18\x03 \x01(\x08\x12\r\n\x05start\x18\x04 \x01(\x08\x12\x0f\n\x07\x63luster\x18\x05 \x01(\t\x12\x11\n\tdatastore\x18\x06 \x01(\t\x12\"\n\x07\x63hanges\x18\x07 \x01(\x0b\x32\x11.fusion.v1.VmSpec\x12(\n\x04mask\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.FieldMask\x12\x0c\n\x04host\x18\t \x01(\t\"l\n\x0e\x43loneVmRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x10\n\x08snapshot\x18\x03 \x01(\t\x12(\n\x06\x63lones\x18\x04 \x01(\x0b\x32\x18.fusion.v1.CloneSettings\"u\n\rTemplateOrder\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08template\x18\x02 \x01(\t\x12\n\n\x02vm\x18\x03 \x01(\t\x12\x10\n\x08snapshot\x18\x04 \x01(\t\x12 \n\x06labels\x18\x05 \x03(\x0b\x32\x10.fusion.v1.Label\"g\n\x15\x44\x65ployTemplateRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08template\x18\x02 \x01(\t\x12(\n\x06\x63lones\x18\x03 \x01(\x0b\x32\x18.fusion.v1.CloneSettings\"=\n\x15\x44\x65leteTemplateRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08template\x18\x02 \x01(\t\"\x16\n\x14ListTemplatesRequest\"\x98\x01\n\x08Template\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x0f\n\x07taken_s\x18\x03 \x01(\x01\x12\x0e\n\x06memory\x18\x04 \x01(\x08\x12\x0e\n\x06\x63lones\x18\x05 \x01(\r\x12\x10\n\x08outdated\x18\x06 \x01(\r\x12\x1f\n\x04spec\x18\x07 \x01(\x0b\x32\x11.fusion.v1.VmSpec\x12\x0e\n\x06linked\x18\x08 \x03(\t\"<\n\x12ListTemplatesReply\x12&\n\ttemplates\x18\x01 \x03(\x0b\x32\x13.fusion.v1.Template2?\n\x06\x43lones\x12\x35\n\x07\x43loneVm\x12\x19.fusion.v1.CloneVmRequest\x1a\x0f.fusion.v1.Task2\xe0\x02\n\tTemplates\x12;\n\x0e\x43reateTemplate\x12\x18.fusion.v1.TemplateOrder\x1a\x0f.fusion.v1.Task\x12;\n\x0eUpdateTemplate\x12\x18.fusion.v1.TemplateOrder\x1a\x0f.fusion.v1.Task\x12\x43\n\x0e\x44\x65ployTemplate\x12 .fusion.v1.DeployTemplateRequest\x1a\x0f.fusion.v1.Task\x12\x43\n\x0e\x44\x65leteTemplate\x12 .fusion.v1.DeleteTemplateRequest\x1a\x0f.fusion.v1.Task\x12O\n\rListTemplates\x12\x1f.fusion.v1.ListTemplatesRequest\x1a\x1d.fusion.v1.ListTemplatesReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63luster/rpc/v1/clones.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\x1a\x18\x63luster/rpc/v1/vrm.proto\x1a google/protobuf/field_mask.proto\"\xcb\x01\n\rCloneSettings\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05\x63ount\x18\x02 \x01(\r\x12\x0e\n\x06linked\x18\x03 \x01(\x08\x12\r\n\x05start\x18\x04 \x01(\x08\x12\x0f\n\x07\x63luster\x18\x05 \x01(\t\x12\x11\n\tdatastore\x18\x06 \x01(\t\x12\"\n\x07\x63hanges\x18\x07 \x01(\x0b\x32\x11.fusion.v1.VmSpec\x12(\n\x04mask\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.FieldMask\x12\x0c\n\x04host\x18\t \x01(\t\"l\n\x0e\x43loneVmRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x10\n\x08snapshot\x18\x03 \x01(\t\x12(\n\x06\x63lones\x18\x04 \x01(\x0b\x32\x18.fusion.v1.CloneSettings\"u\n\rTemplateOrder\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08template\x18\x02 \x01(\t\x12\n\n\x02vm\x18\x03 \x01(\t\x12\x10\n\x08snapshot\x18\x04 \x01(\t\x12 \n\x06labels\x18\x05 \x03(\x0b\x32\x10.fusion.v1.Label\"g\n\x15\x44\x65ployTemplateRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08template\x18\x02 \x01(\t\x12(\n\x06\x63lones\x18\x03 \x01(\x0b\x32\x18.fusion.v1.CloneSettings\"=\n\x15\x44\x65leteTemplateRequest\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x10\n\x08template\x18\x02 \x01(\t\"0\n\x14ListTemplatesRequest\x12\x0c\n\x04only\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\"\x98\x01\n\x08Template\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02vm\x18\x02 \x01(\t\x12\x0f\n\x07taken_s\x18\x03 \x01(\x01\x12\x0e\n\x06memory\x18\x04 \x01(\x08\x12\x0e\n\x06\x63lones\x18\x05 \x01(\r\x12\x10\n\x08outdated\x18\x06 \x01(\r\x12\x1f\n\x04spec\x18\x07 \x01(\x0b\x32\x11.fusion.v1.VmSpec\x12\x0e\n\x06linked\x18\x08 \x03(\t\"<\n\x12ListTemplatesReply\x12&\n\ttemplates\x18\x01 \x03(\x0b\x32\x13.fusion.v1.Template2?\n\x06\x43lones\x12\x35\n\x07\x43loneVm\x12\x19.fusion.v1.CloneVmRequest\x1a\x0f.fusion.v1.Task2\xe0\x02\n\tTemplates\x12;\n\x0e\x43reateTemplate\x12\x18.fusion.v1.TemplateOrder\x1a\x0f.fusion.v1.Task\x12;\n\x0eUpdateTemplate\x12\x18.fusion.v1.TemplateOrder\x1a\x0f.fusion.v1.Task\x12\x43\n\x0e\x44\x65ployTemplate\x12 .fusion.v1.DeployTemplateRequest\x1a\x0f.fusion.v1.Task\x12\x43\n\x0e\x44\x65leteTemplate\x12 .fusion.v1.DeleteTemplateRequest\x1a\x0f.fusion.v1.Task\x12O\n\rListTemplates\x12\x1f.fusion.v1.ListTemplatesRequest\x1a\x1d.fusion.v1.ListTemplatesReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -46,13 +46,13 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_DELETETEMPLATEREQUEST']._serialized_start=671
   _globals['_DELETETEMPLATEREQUEST']._serialized_end=732
   _globals['_LISTTEMPLATESREQUEST']._serialized_start=734
-  _globals['_LISTTEMPLATESREQUEST']._serialized_end=756
-  _globals['_TEMPLATE']._serialized_start=759
-  _globals['_TEMPLATE']._serialized_end=911
-  _globals['_LISTTEMPLATESREPLY']._serialized_start=913
-  _globals['_LISTTEMPLATESREPLY']._serialized_end=973
-  _globals['_CLONES']._serialized_start=975
-  _globals['_CLONES']._serialized_end=1038
-  _globals['_TEMPLATES']._serialized_start=1041
-  _globals['_TEMPLATES']._serialized_end=1393
+  _globals['_LISTTEMPLATESREQUEST']._serialized_end=782
+  _globals['_TEMPLATE']._serialized_start=785
+  _globals['_TEMPLATE']._serialized_end=937
+  _globals['_LISTTEMPLATESREPLY']._serialized_start=939
+  _globals['_LISTTEMPLATESREPLY']._serialized_end=999
+  _globals['_CLONES']._serialized_start=1001
+  _globals['_CLONES']._serialized_end=1064
+  _globals['_TEMPLATES']._serialized_start=1067
+  _globals['_TEMPLATES']._serialized_end=1419
 # @@protoc_insertion_point(module_scope)

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63luster/rpc/v1/faults.proto\x12\tfusion.v1\"\x85\x02\n\tFaultSpec\x12\x0c\n\x04kind\x18\x01 \x01(\t\x12\x0f\n\x07targets\x18\x02 \x03(\t\x12\x0c\n\x04\x61t_s\x18\x03 \x01(\x01\x12\x0f\n\x07lasts_s\x18\x04 \x01(\x01\x12\x32\n\x07numbers\x18\x05 \x03(\x0b\x32!.fusion.v1.FaultSpec.NumbersEntry\x12\r\n\x05peers\x18\x06 \x03(\t\x12\x0e\n\x06planes\x18\x07 \x03(\t\x12\x11\n\tdirection\x18\x08 \x01(\t\x12\x12\n\nto_the_end\x18\t \x01(\x08\x12\x10\n\x08is_timed\x18\n \x01(\x08\x1a.\n\x0cNumbersEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x01:\x02\x38\x01\"\x17\n\x15ListFaultKindsRequest\"s\n\nFaultOffer\x12\r\n\x05kinds\x18\x01 \x03(\t\x12.\n\x07targets\x18\x02 \x03(\x0b\x32\x1d.fusion.v1.FaultOffer.Targets\x1a&\n\x07Targets\x12\x0c\n\x04role\x18\x01 \x01(\t\x12\r\n\x05names\x18\x02 \x03(\t\"9\n\nFaultReach\x12\r\n\x05hosts\x18\x01 \x03(\t\x12\x0b\n\x03vms\x18\x02 \x03(\t\x12\x0f\n\x07watched\x18\x03 \x03(\t\"L\n\x11StartFaultRequest\x12#\n\x05\x66\x61ult\x18\x01 \x01(\x0b\x32\x14.fusion.v1.FaultSpec\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"\xa3\x01\n\x0b\x41\x63tiveFault\x12\n\n\x02id\x18\x01 \x01(\t\x12#\n\x05\x66\x61ult\x18\x02 \x01(\x0b\x32\x14.fusion.v1.FaultSpec\x12\r\n\x05\x61ge_s\x18\x03 \x01(\x01\x12\x0e\n\x06left_s\x18\x04 \x01(\x01\x12\x0e\n\x06\x61\x63ting\x18\x05 \x01(\x08\x12\x0e\n\x06\x64\x65tail\x18\x06 \x01(\t\x12\x0e\n\x06missed\x18\x07 \x03(\t\x12\x14\n\x0cspares_links\x18\x08 \x01(\x08\"\x13\n\x11ListFaultsRequest\"6\n\x0c\x41\x63tiveFaults\x12&\n\x06\x66\x61ults\x18\x01 \x03(\x0b\x32\x16.fusion.v1.ActiveFault\"\x8a\x01\n\x0cRecentFaults\x12+\n\x05spans\x18\x01 \x03(\x0b\x32\x1c.fusion.v1.RecentFaults.Span\x1aM\n\x04Span\x12#\n\x05\x66\x61ult\x18\x01 \x01(\x0b\x32\x14.fusion.v1.FaultSpec\x12\x14\n\x07\x65nded_s\x18\x02 \x01(\x01H\x00\x88\x01\x01\x42\n\n\x08_ended_s\"\x17\n\tFaultName\x12\n\n\x02id\x18\x01 \x01(\t2\x92\x04\n\x06\x46\x61ults\x12I\n\x0eListFaultKinds\x12 .fusion.v1.ListFaultKindsRequest\x1a\x15.fusion.v1.FaultOffer\x12\x37\n\tPlanFault\x12\x14.fusion.v1.FaultSpec\x1a\x14.fusion.v1.FaultSpec\x12<\n\rGetFaultReach\x12\x14.fusion.v1.FaultSpec\x1a\x15.fusion.v1.FaultReach\x12\x42\n\nStartFault\x12\x1c.fusion.v1.StartFaultRequest\x1a\x16.fusion.v1.ActiveFault\x12\x43\n\nListFaults\x12\x1c.fusion.v1.ListFaultsRequest\x1a\x17.fusion.v1.ActiveFaults\x12I\n\x10ListRecentFaults\x12\x1c.fusion.v1.ListFaultsRequest\x1a\x17.fusion.v1.RecentFaults\x12:\n\x0cWaitForFault\x12\x14.fusion.v1.FaultName\x1a\x14.fusion.v1.FaultName\x12\x36\n\x08\x45ndFault\x12\x14.fusion.v1.FaultName\x1a\x14.fusion.v1.FaultNameB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63luster/rpc/v1/faults.proto\x12\tfusion.v1\"\x9b\x02\n\tFaultSpec\x12\x0c\n\x04kind\x18\x01 \x01(\t\x12\x0f\n\x07targets\x18\x02 \x03(\t\x12\x0c\n\x04\x61t_s\x18\x03 \x01(\x01\x12\x0f\n\x07lasts_s\x18\x04 \x01(\x01\x12\x32\n\x07numbers\x18\x05 \x03(\x0b\x32!.fusion.v1.FaultSpec.NumbersEntry\x12\r\n\x05peers\x18\x06 \x03(\t\x12\x0e\n\x06planes\x18\x07 \x03(\t\x12\x11\n\tdirection\x18\x08 \x01(\t\x12\x12\n\nto_the_end\x18\t \x01(\x08\x12\x10\n\x08is_timed\x18\n \x01(\x08\x12\x14\n\x0cis_power_cut\x18\x0b \x01(\x08\x1a.\n\x0cNumbersEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x01:\x02\x38\x01\"\x17\n\x15ListFaultKindsRequest\"s\n\nFaultOffer\x12\r\n\x05kinds\x18\x01 \x03(\t\x12.\n\x07targets\x18\x02 \x03(\x0b\x32\x1d.fusion.v1.FaultOffer.Targets\x1a&\n\x07Targets\x12\x0c\n\x04role\x18\x01 \x01(\t\x12\r\n\x05names\x18\x02 \x03(\t\"9\n\nFaultReach\x12\r\n\x05hosts\x18\x01 \x03(\t\x12\x0b\n\x03vms\x18\x02 \x03(\t\x12\x0f\n\x07watched\x18\x03 \x03(\t\"L\n\x11StartFaultRequest\x12#\n\x05\x66\x61ult\x18\x01 \x01(\x0b\x32\x14.fusion.v1.FaultSpec\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"\xa3\x01\n\x0b\x41\x63tiveFault\x12\n\n\x02id\x18\x01 \x01(\t\x12#\n\x05\x66\x61ult\x18\x02 \x01(\x0b\x32\x14.fusion.v1.FaultSpec\x12\r\n\x05\x61ge_s\x18\x03 \x01(\x01\x12\x0e\n\x06left_s\x18\x04 \x01(\x01\x12\x0e\n\x06\x61\x63ting\x18\x05 \x01(\x08\x12\x0e\n\x06\x64\x65tail\x18\x06 \x01(\t\x12\x0e\n\x06missed\x18\x07 \x03(\t\x12\x14\n\x0cspares_links\x18\x08 \x01(\x08\"!\n\x11ListFaultsRequest\x12\x0c\n\x04only\x18\x01 \x01(\t\"6\n\x0c\x41\x63tiveFaults\x12&\n\x06\x66\x61ults\x18\x01 \x03(\x0b\x32\x16.fusion.v1.ActiveFault\"\x8a\x01\n\x0cRecentFaults\x12+\n\x05spans\x18\x01 \x03(\x0b\x32\x1c.fusion.v1.RecentFaults.Span\x1aM\n\x04Span\x12#\n\x05\x66\x61ult\x18\x01 \x01(\x0b\x32\x14.fusion.v1.FaultSpec\x12\x14\n\x07\x65nded_s\x18\x02 \x01(\x01H\x00\x88\x01\x01\x42\n\n\x08_ended_s\"\x17\n\tFaultName\x12\n\n\x02id\x18\x01 \x01(\t2\x92\x04\n\x06\x46\x61ults\x12I\n\x0eListFaultKinds\x12 .fusion.v1.ListFaultKindsRequest\x1a\x15.fusion.v1.FaultOffer\x12\x37\n\tPlanFault\x12\x14.fusion.v1.FaultSpec\x1a\x14.fusion.v1.FaultSpec\x12<\n\rGetFaultReach\x12\x14.fusion.v1.FaultSpec\x1a\x15.fusion.v1.FaultReach\x12\x42\n\nStartFault\x12\x1c.fusion.v1.StartFaultRequest\x1a\x16.fusion.v1.ActiveFault\x12\x43\n\nListFaults\x12\x1c.fusion.v1.ListFaultsRequest\x1a\x17.fusion.v1.ActiveFaults\x12I\n\x10ListRecentFaults\x12\x1c.fusion.v1.ListFaultsRequest\x1a\x17.fusion.v1.RecentFaults\x12:\n\x0cWaitForFault\x12\x14.fusion.v1.FaultName\x1a\x14.fusion.v1.FaultName\x12\x36\n\x08\x45ndFault\x12\x14.fusion.v1.FaultName\x1a\x14.fusion.v1.FaultNameB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -35,31 +35,31 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_FAULTSPEC_NUMBERSENTRY']._loaded_options = None
   _globals['_FAULTSPEC_NUMBERSENTRY']._serialized_options = b'8\001'
   _globals['_FAULTSPEC']._serialized_start=43
-  _globals['_FAULTSPEC']._serialized_end=304
-  _globals['_FAULTSPEC_NUMBERSENTRY']._serialized_start=258
-  _globals['_FAULTSPEC_NUMBERSENTRY']._serialized_end=304
-  _globals['_LISTFAULTKINDSREQUEST']._serialized_start=306
-  _globals['_LISTFAULTKINDSREQUEST']._serialized_end=329
-  _globals['_FAULTOFFER']._serialized_start=331
-  _globals['_FAULTOFFER']._serialized_end=446
-  _globals['_FAULTOFFER_TARGETS']._serialized_start=408
-  _globals['_FAULTOFFER_TARGETS']._serialized_end=446
-  _globals['_FAULTREACH']._serialized_start=448
-  _globals['_FAULTREACH']._serialized_end=505
-  _globals['_STARTFAULTREQUEST']._serialized_start=507
-  _globals['_STARTFAULTREQUEST']._serialized_end=583
-  _globals['_ACTIVEFAULT']._serialized_start=586
-  _globals['_ACTIVEFAULT']._serialized_end=749
-  _globals['_LISTFAULTSREQUEST']._serialized_start=751
-  _globals['_LISTFAULTSREQUEST']._serialized_end=770
-  _globals['_ACTIVEFAULTS']._serialized_start=772
-  _globals['_ACTIVEFAULTS']._serialized_end=826
-  _globals['_RECENTFAULTS']._serialized_start=829
-  _globals['_RECENTFAULTS']._serialized_end=967
-  _globals['_RECENTFAULTS_SPAN']._serialized_start=890
-  _globals['_RECENTFAULTS_SPAN']._serialized_end=967
-  _globals['_FAULTNAME']._serialized_start=969
-  _globals['_FAULTNAME']._serialized_end=992
-  _globals['_FAULTS']._serialized_start=995
-  _globals['_FAULTS']._serialized_end=1525
+  _globals['_FAULTSPEC']._serialized_end=326
+  _globals['_FAULTSPEC_NUMBERSENTRY']._serialized_start=280
+  _globals['_FAULTSPEC_NUMBERSENTRY']._serialized_end=326
+  _globals['_LISTFAULTKINDSREQUEST']._serialized_start=328
+  _globals['_LISTFAULTKINDSREQUEST']._serialized_end=351
+  _globals['_FAULTOFFER']._serialized_start=353
+  _globals['_FAULTOFFER']._serialized_end=468
+  _globals['_FAULTOFFER_TARGETS']._serialized_start=430
+  _globals['_FAULTOFFER_TARGETS']._serialized_end=468
+  _globals['_FAULTREACH']._serialized_start=470
+  _globals['_FAULTREACH']._serialized_end=527
+  _globals['_STARTFAULTREQUEST']._serialized_start=529
+  _globals['_STARTFAULTREQUEST']._serialized_end=605
+  _globals['_ACTIVEFAULT']._serialized_start=608
+  _globals['_ACTIVEFAULT']._serialized_end=771
+  _globals['_LISTFAULTSREQUEST']._serialized_start=773
+  _globals['_LISTFAULTSREQUEST']._serialized_end=806
+  _globals['_ACTIVEFAULTS']._serialized_start=808
+  _globals['_ACTIVEFAULTS']._serialized_end=862
+  _globals['_RECENTFAULTS']._serialized_start=865
+  _globals['_RECENTFAULTS']._serialized_end=1003
+  _globals['_RECENTFAULTS_SPAN']._serialized_start=926
+  _globals['_RECENTFAULTS_SPAN']._serialized_end=1003
+  _globals['_FAULTNAME']._serialized_start=1005
+  _globals['_FAULTNAME']._serialized_end=1028
+  _globals['_FAULTS']._serialized_start=1031
+  _globals['_FAULTS']._serialized_end=1561
 # @@protoc_insertion_point(module_scope)

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n#cluster/rpc/v1/guest_clusters.proto\x12\tfusion.v1\"\x1a\n\x18ListGuestClustersRequest\"I\n\x16ListGuestClustersReply\x12/\n\x0eguest_clusters\x18\x01 \x03(\x0b\x32\x17.fusion.v1.GuestCluster\"\xc3\x01\n\x0cGuestCluster\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04mode\x18\x02 \x01(\t\x12\x12\n\ntakeover_s\x18\x03 \x01(\x01\x12\r\n\x05state\x18\x04 \x01(\t\x12\x11\n\ttakeovers\x18\x05 \x01(\x04\x12/\n\x07members\x18\x06 \x03(\x0b\x32\x1e.fusion.v1.GuestCluster.Member\x1a\x30\n\x06Member\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x0c\n\x04host\x18\x02 \x01(\t\x12\x0c\n\x04role\x18\x03 \x01(\t\"5\n\x19SwitchGuestClusterRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02to\x18\x02 \x01(\t\"\x14\n\x12ReadMembersRequest\"\xc5\x01\n\x10ReadMembersReply\x12\x33\n\x07members\x18\x01 \x03(\x0b\x32\".fusion.v1.ReadMembersReply.Member\x1a|\n\x06Member\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\x12\x0c\n\x04role\x18\x03 \x01(\t\x12\x11\n\ttakeovers\x18\x04 \x01(\x04\x12\r\n\x05\x61live\x18\x05 \x03(\t\x12\x0c\n\x04\x66ull\x18\x06 \x01(\x08\x12\x12\n\nunanswered\x18\x07 \x01(\x08\"=\n\x15TakeOverMemberRequest\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x11\n\ttakeovers\x18\x02 \x01(\x04\"\x15\n\x13TakeOverMemberReply\"?\n\x0bTurnRequest\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x61sker\x18\x02 \x01(\r\x12\x0e\n\x06offset\x18\x03 \x01(\x04\"\x1c\n\tTurnReply\x12\x0f\n\x07granted\x18\x01 \x01(\x08\x32\xc1\x01\n\rGuestClusters\x12[\n\x11ListGuestClusters\x12#.fusion.v1.ListGuestClustersRequest\x1a!.fusion.v1.ListGuestClustersReply\x12S\n\x12SwitchGuestCluster\x12$.fusion.v1.SwitchGuestClusterRequest\x1a\x17.fusion.v1.GuestCluster2\xe6\x01\n\x0e\x43lusterMembers\x12I\n\x0bReadMembers\x12\x1d.fusion.v1.ReadMembersRequest\x1a\x1b.fusion.v1.ReadMembersReply\x12L\n\x08TakeOver\x12 .fusion.v1.TakeOverMemberRequest\x1a\x1e.fusion.v1.TakeOverMemberReply\x12;\n\x0bRequestTurn\x12\x16.fusion.v1.TurnRequest\x1a\x14.fusion.v1.TurnReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n#cluster/rpc/v1/guest_clusters.proto\x12\tfusion.v1\"(\n\x18ListGuestClustersRequest\x12\x0c\n\x04only\x18\x01 \x01(\t\"I\n\x16ListGuestClustersReply\x12/\n\x0eguest_clusters\x18\x01 \x03(\x0b\x32\x17.fusion.v1.GuestCluster\"\xc3\x01\n\x0cGuestCluster\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04mode\x18\x02 \x01(\t\x12\x12\n\ntakeover_s\x18\x03 \x01(\x01\x12\r\n\x05state\x18\x04 \x01(\t\x12\x11\n\ttakeovers\x18\x05 \x01(\x04\x12/\n\x07members\x18\x06 \x03(\x0b\x32\x1e.fusion.v1.GuestCluster.Member\x1a\x30\n\x06Member\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x0c\n\x04host\x18\x02 \x01(\t\x12\x0c\n\x04role\x18\x03 \x01(\t\"5\n\x19SwitchGuestClusterRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02to\x18\x02 \x01(\t\"\x14\n\x12ReadMembersRequest\"\xc5\x01\n\x10ReadMembersReply\x12\x33\n\x07members\x18\x01 \x03(\x0b\x32\".fusion.v1.ReadMembersReply.Member\x1a|\n\x06Member\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\x12\x0c\n\x04role\x18\x03 \x01(\t\x12\x11\n\ttakeovers\x18\x04 \x01(\x04\x12\r\n\x05\x61live\x18\x05 \x03(\t\x12\x0c\n\x04\x66ull\x18\x06 \x01(\x08\x12\x12\n\nunanswered\x18\x07 \x01(\x08\"=\n\x15TakeOverMemberRequest\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x11\n\ttakeovers\x18\x02 \x01(\x04\"\x15\n\x13TakeOverMemberReply\"?\n\x0bTurnRequest\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x61sker\x18\x02 \x01(\r\x12\x0e\n\x06offset\x18\x03 \x01(\x04\"\x1c\n\tTurnReply\x12\x0f\n\x07granted\x18\x01 \x01(\x08\x32\xc1\x01\n\rGuestClusters\x12[\n\x11ListGuestClusters\x12#.fusion.v1.ListGuestClustersRequest\x1a!.fusion.v1.ListGuestClustersReply\x12S\n\x12SwitchGuestCluster\x12$.fusion.v1.SwitchGuestClusterRequest\x1a\x17.fusion.v1.GuestCluster2\xe6\x01\n\x0e\x43lusterMembers\x12I\n\x0bReadMembers\x12\x1d.fusion.v1.ReadMembersRequest\x1a\x1b.fusion.v1.ReadMembersReply\x12L\n\x08TakeOver\x12 .fusion.v1.TakeOverMemberRequest\x1a\x1e.fusion.v1.TakeOverMemberReply\x12;\n\x0bRequestTurn\x12\x16.fusion.v1.TurnRequest\x1a\x14.fusion.v1.TurnReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,31 +33,31 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'Z\022fusion/v1;fusionv1'
   _globals['_LISTGUESTCLUSTERSREQUEST']._serialized_start=50
-  _globals['_LISTGUESTCLUSTERSREQUEST']._serialized_end=76
-  _globals['_LISTGUESTCLUSTERSREPLY']._serialized_start=78
-  _globals['_LISTGUESTCLUSTERSREPLY']._serialized_end=151
-  _globals['_GUESTCLUSTER']._serialized_start=154
-  _globals['_GUESTCLUSTER']._serialized_end=349
-  _globals['_GUESTCLUSTER_MEMBER']._serialized_start=301
-  _globals['_GUESTCLUSTER_MEMBER']._serialized_end=349
-  _globals['_SWITCHGUESTCLUSTERREQUEST']._serialized_start=351
-  _globals['_SWITCHGUESTCLUSTERREQUEST']._serialized_end=404
-  _globals['_READMEMBERSREQUEST']._serialized_start=406
-  _globals['_READMEMBERSREQUEST']._serialized_end=426
-  _globals['_READMEMBERSREPLY']._serialized_start=429
-  _globals['_READMEMBERSREPLY']._serialized_end=626
-  _globals['_READMEMBERSREPLY_MEMBER']._serialized_start=502
-  _globals['_READMEMBERSREPLY_MEMBER']._serialized_end=626
-  _globals['_TAKEOVERMEMBERREQUEST']._serialized_start=628
-  _globals['_TAKEOVERMEMBERREQUEST']._serialized_end=689
-  _globals['_TAKEOVERMEMBERREPLY']._serialized_start=691
-  _globals['_TAKEOVERMEMBERREPLY']._serialized_end=712
-  _globals['_TURNREQUEST']._serialized_start=714
-  _globals['_TURNREQUEST']._serialized_end=777
-  _globals['_TURNREPLY']._serialized_start=779
-  _globals['_TURNREPLY']._serialized_end=807
-  _globals['_GUESTCLUSTERS']._serialized_start=810
-  _globals['_GUESTCLUSTERS']._serialized_end=1003
-  _globals['_CLUSTERMEMBERS']._serialized_start=1006
-  _globals['_CLUSTERMEMBERS']._serialized_end=1236
+  _globals['_LISTGUESTCLUSTERSREQUEST']._serialized_end=90
+  _globals['_LISTGUESTCLUSTERSREPLY']._serialized_start=92
+  _globals['_LISTGUESTCLUSTERSREPLY']._serialized_end=165
+  _globals['_GUESTCLUSTER']._serialized_start=168
+  _globals['_GUESTCLUSTER']._serialized_end=363
+  _globals['_GUESTCLUSTER_MEMBER']._serialized_start=315
+  _globals['_GUESTCLUSTER_MEMBER']._serialized_end=363
+  _globals['_SWITCHGUESTCLUSTERREQUEST']._serialized_start=365
+  _globals['_SWITCHGUESTCLUSTERREQUEST']._serialized_end=418
+  _globals['_READMEMBERSREQUEST']._serialized_start=420
+  _globals['_READMEMBERSREQUEST']._serialized_end=440
+  _globals['_READMEMBERSREPLY']._serialized_start=443
+  _globals['_READMEMBERSREPLY']._serialized_end=640
+  _globals['_READMEMBERSREPLY_MEMBER']._serialized_start=516
+  _globals['_READMEMBERSREPLY_MEMBER']._serialized_end=640
+  _globals['_TAKEOVERMEMBERREQUEST']._serialized_start=642
+  _globals['_TAKEOVERMEMBERREQUEST']._serialized_end=703
+  _globals['_TAKEOVERMEMBERREPLY']._serialized_start=705
+  _globals['_TAKEOVERMEMBERREPLY']._serialized_end=726
+  _globals['_TURNREQUEST']._serialized_start=728
+  _globals['_TURNREQUEST']._serialized_end=791
+  _globals['_TURNREPLY']._serialized_start=793
+  _globals['_TURNREPLY']._serialized_end=821
+  _globals['_GUESTCLUSTERS']._serialized_start=824
+  _globals['_GUESTCLUSTERS']._serialized_end=1017
+  _globals['_CLUSTERMEMBERS']._serialized_start=1020
+  _globals['_CLUSTERMEMBERS']._serialized_end=1250
 # @@protoc_insertion_point(module_scope)

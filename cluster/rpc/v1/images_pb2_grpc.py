@@ -45,11 +45,6 @@ class ImagesStub:
                 request_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.ReadMemoryRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.ReadMemoryReply.FromString,
                 _registered_method=True)
-        self.DropMemory = channel.unary_unary(
-                '/fusion.v1.Images/DropMemory',
-                request_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.DropMemoryRequest.SerializeToString,
-                response_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.DropMemoryReply.FromString,
-                _registered_method=True)
 
 
 class ImagesServicer:
@@ -73,14 +68,6 @@ class ImagesServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
-    def DropMemory(self, request, context):
-        """Confirms that the image of an epoch is gone: an array drops an image by itself when the epoch of its VM
-        exceeds that of the image. FAILED_PRECONDITION: until then it is valid, or may become valid.
-        """
-        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
-        context.set_details('Method not implemented!')
-        raise NotImplementedError('Method not implemented!')
-
 
 def add_ImagesServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -93,11 +80,6 @@ def add_ImagesServicer_to_server(servicer, server):
                     servicer.ReadMemory,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.ReadMemoryRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.ReadMemoryReply.SerializeToString,
-            ),
-            'DropMemory': grpc.unary_unary_rpc_method_handler(
-                    servicer.DropMemory,
-                    request_deserializer=cluster_dot_rpc_dot_v1_dot_images__pb2.DropMemoryRequest.FromString,
-                    response_serializer=cluster_dot_rpc_dot_v1_dot_images__pb2.DropMemoryReply.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -155,33 +137,6 @@ class Images:
             '/fusion.v1.Images/ReadMemory',
             cluster_dot_rpc_dot_v1_dot_images__pb2.ReadMemoryRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_images__pb2.ReadMemoryReply.FromString,
-            options,
-            channel_credentials,
-            insecure,
-            call_credentials,
-            compression,
-            wait_for_ready,
-            timeout,
-            metadata,
-            _registered_method=True)
-
-    @staticmethod
-    def DropMemory(request,
-            target,
-            options=(),
-            channel_credentials=None,
-            call_credentials=None,
-            insecure=False,
-            compression=None,
-            wait_for_ready=None,
-            timeout=None,
-            metadata=None):
-        return grpc.experimental.unary_unary(
-            request,
-            target,
-            '/fusion.v1.Images/DropMemory',
-            cluster_dot_rpc_dot_v1_dot_images__pb2.DropMemoryRequest.SerializeToString,
-            cluster_dot_rpc_dot_v1_dot_images__pb2.DropMemoryReply.FromString,
             options,
             channel_credentials,
             insecure,

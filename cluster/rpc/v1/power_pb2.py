@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from cluster.rpc.v1 import common_pb2 as cluster_dot_rpc_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/power.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\"\x87\x01\n\x0b\x46\x65\x65\x64Request\x12\x0f\n\x07\x63luster\x18\x01 \x01(\t\x12\r\n\x05hosts\x18\x02 \x03(\t\x12\x14\n\x0cincarnations\x18\x03 \x03(\x04\x12\r\n\x05\x61rmed\x18\x04 \x03(\t\x12\x0f\n\x07quorate\x18\x05 \x01(\x08\x12\r\n\x05votes\x18\x06 \x01(\r\x12\x13\n\x0bwith_ha_vms\x18\x14 \x03(\t\"\x1b\n\tFeedReply\x12\x0e\n\x06voters\x18\x01 \x03(\t\"\xc7\x02\n\x0bWatchdogLog\x12\x34\n\x0ewithout_quorum\x18\x01 \x03(\x0b\x32\x1c.fusion.v1.WatchdogLog.Entry\x12,\n\x06resets\x18\x02 \x03(\x0b\x32\x1c.fusion.v1.WatchdogLog.Entry\x12\x14\n\x0cwithout_vote\x18\x03 \x03(\t\x1a\xbd\x01\n\x05\x45ntry\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\r\n\x05\x61rmed\x18\x03 \x01(\x08\x12\x0f\n\x07quorate\x18\x04 \x01(\x08\x12\r\n\x05votes\x18\x05 \x01(\r\x12\x0e\n\x06needed\x18\x06 \x01(\r\x12\r\n\x05\x61go_s\x18\x07 \x01(\x01\x12\x15\n\rcounted_ago_s\x18\x08 \x01(\x01\x12\x1a\n\rhad_vms_ago_s\x18\t \x01(\x01H\x00\x88\x01\x01\x42\x10\n\x0e_had_vms_ago_s\"<\n\x12\x43hangeHostsRequest\x12&\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x15.fusion.v1.HostChange\"\x12\n\x10\x43hangeHostsReply\"F\n\x0cPowerRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\x13\n\x0b\x62y_operator\x18\x03 \x01(\x08\"!\n\nPowerReply\x12\x13\n\x0bincarnation\x18\x01 \x01(\x04\"*\n\x10PowerListRequest\x12\x16\n\x0ewith_power_ons\x18\x01 \x01(\x08\"\xec\x02\n\tPowerList\x12\r\n\x05hosts\x18\x01 \x03(\t\x12\x37\n\roperator_cuts\x18\x02 \x03(\x0b\x32 .fusion.v1.PowerList.OperatorCut\x12+\n\x07\x63rashes\x18\x03 \x03(\x0b\x32\x1a.fusion.v1.PowerList.Crash\x12/\n\tpower_ons\x18\x04 \x03(\x0b\x32\x1c.fusion.v1.PowerList.PowerOn\x1aP\n\x0bOperatorCut\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\r\n\x05\x61go_s\x18\x03 \x01(\x01\x12\x0f\n\x07is_over\x18\x04 \x01(\x08\x1a*\n\x05\x43rash\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0b\x62y_operator\x18\x02 \x01(\x08\x1a;\n\x07PowerOn\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\r\n\x05\x61go_s\x18\x03 \x01(\x01\"\xee\x01\n\tSitePower\x12>\n\x0e\x61rray_booted_s\x18\x01 \x03(\x0b\x32&.fusion.v1.SitePower.ArrayBootedSEntry\x12&\n\x04\x63uts\x18\x02 \x03(\x0b\x32\x18.fusion.v1.SitePower.Cut\x1a\x44\n\x03\x43ut\x12\x13\n\x0b\x62\x65gan_ago_s\x18\x01 \x01(\x01\x12\x18\n\x0b\x65nded_ago_s\x18\x02 \x01(\x01H\x00\x88\x01\x01\x42\x0e\n\x0c_ended_ago_s\x1a\x33\n\x11\x41rrayBootedSEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x01:\x02\x38\x01\")\n\tPowerLoss\x12\x12\n\x05\x61go_s\x18\x01 \x01(\x01H\x00\x88\x01\x01\x42\x08\n\x06_ago_s\"5\n\x16ReportWithdrawnRequest\x12\x0c\n\x04pool\x18\x01 \x01(\t\x12\r\n\x05hosts\x18\x02 \x03(\t\"\x16\n\x14ReportWithdrawnReply2\xad\x01\n\x05Power\x12\x34\n\x02On\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x35\n\x03Off\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x37\n\x05Reset\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply2\xc7\x01\n\x08PowerLog\x12\x39\n\x08ReadLoss\x12\x17.fusion.v1.PowerRequest\x1a\x14.fusion.v1.PowerLoss\x12<\n\x07ListOff\x12\x1b.fusion.v1.PowerListRequest\x1a\x14.fusion.v1.PowerList\x12\x42\n\rReadSitePower\x12\x1b.fusion.v1.PowerListRequest\x1a\x14.fusion.v1.SitePower2R\n\x05Racks\x12I\n\x0b\x43hangeHosts\x12\x1d.fusion.v1.ChangeHostsRequest\x1a\x1b.fusion.v1.ChangeHostsReply2\x87\x01\n\tWatchdogs\x12\x34\n\x04\x46\x65\x65\x64\x12\x16.fusion.v1.FeedRequest\x1a\x14.fusion.v1.FeedReply\x12\x44\n\rReadWatchdogs\x12\x1b.fusion.v1.PowerListRequest\x1a\x16.fusion.v1.WatchdogLog2d\n\x0bWithdrawals\x12U\n\x0fReportWithdrawn\x12!.fusion.v1.ReportWithdrawnRequest\x1a\x1f.fusion.v1.ReportWithdrawnReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/power.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\"\x87\x01\n\x0b\x46\x65\x65\x64Request\x12\x0f\n\x07\x63luster\x18\x01 \x01(\t\x12\r\n\x05hosts\x18\x02 \x03(\t\x12\x14\n\x0cincarnations\x18\x03 \x03(\x04\x12\r\n\x05\x61rmed\x18\x04 \x03(\t\x12\x0f\n\x07quorate\x18\x05 \x01(\x08\x12\r\n\x05votes\x18\x06 \x01(\r\x12\x13\n\x0bwith_ha_vms\x18\x14 \x03(\t\"\x1b\n\tFeedReply\x12\x0e\n\x06voters\x18\x01 \x03(\t\"\xc7\x02\n\x0bWatchdogLog\x12\x34\n\x0ewithout_quorum\x18\x01 \x03(\x0b\x32\x1c.fusion.v1.WatchdogLog.Entry\x12,\n\x06resets\x18\x02 \x03(\x0b\x32\x1c.fusion.v1.WatchdogLog.Entry\x12\x14\n\x0cwithout_vote\x18\x03 \x03(\t\x1a\xbd\x01\n\x05\x45ntry\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\r\n\x05\x61rmed\x18\x03 \x01(\x08\x12\x0f\n\x07quorate\x18\x04 \x01(\x08\x12\r\n\x05votes\x18\x05 \x01(\r\x12\x0e\n\x06needed\x18\x06 \x01(\r\x12\r\n\x05\x61go_s\x18\x07 \x01(\x01\x12\x15\n\rcounted_ago_s\x18\x08 \x01(\x01\x12\x1a\n\rhad_vms_ago_s\x18\t \x01(\x01H\x00\x88\x01\x01\x42\x10\n\x0e_had_vms_ago_s\"<\n\x12\x43hangeHostsRequest\x12&\n\x07\x63hanges\x18\x01 \x03(\x0b\x32\x15.fusion.v1.HostChange\"\x12\n\x10\x43hangeHostsReply\"F\n\x0cPowerRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\x13\n\x0b\x62y_operator\x18\x03 \x01(\x08\"!\n\nPowerReply\x12\x13\n\x0bincarnation\x18\x01 \x01(\x04\"*\n\x10PowerListRequest\x12\x16\n\x0ewith_power_ons\x18\x01 \x01(\x08\"\xd2\x01\n\tPowerList\x12\r\n\x05hosts\x18\x01 \x03(\t\x12+\n\x07\x63rashes\x18\x03 \x03(\x0b\x32\x1a.fusion.v1.PowerList.Crash\x12/\n\tpower_ons\x18\x04 \x03(\x0b\x32\x1c.fusion.v1.PowerList.PowerOn\x1a\x15\n\x05\x43rash\x12\x0c\n\x04host\x18\x01 \x01(\t\x1a;\n\x07PowerOn\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\x12\r\n\x05\x61go_s\x18\x03 \x01(\x01J\x04\x08\x02\x10\x03\"\xee\x01\n\tSitePower\x12>\n\x0e\x61rray_booted_s\x18\x01 \x03(\x0b\x32&.fusion.v1.SitePower.ArrayBootedSEntry\x12&\n\x04\x63uts\x18\x02 \x03(\x0b\x32\x18.fusion.v1.SitePower.Cut\x1a\x44\n\x03\x43ut\x12\x13\n\x0b\x62\x65gan_ago_s\x18\x01 \x01(\x01\x12\x18\n\x0b\x65nded_ago_s\x18\x02 \x01(\x01H\x00\x88\x01\x01\x42\x0e\n\x0c_ended_ago_s\x1a\x33\n\x11\x41rrayBootedSEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x01:\x02\x38\x01\")\n\tPowerLoss\x12\x12\n\x05\x61go_s\x18\x01 \x01(\x01H\x00\x88\x01\x01\x42\x08\n\x06_ago_s\"5\n\x16ReportWithdrawnRequest\x12\x0c\n\x04pool\x18\x01 \x01(\t\x12\r\n\x05hosts\x18\x02 \x03(\t\"\x16\n\x14ReportWithdrawnReply2\xad\x01\n\x05Power\x12\x34\n\x02On\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x35\n\x03Off\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply\x12\x37\n\x05Reset\x12\x17.fusion.v1.PowerRequest\x1a\x15.fusion.v1.PowerReply2\xc7\x01\n\x08PowerLog\x12\x39\n\x08ReadLoss\x12\x17.fusion.v1.PowerRequest\x1a\x14.fusion.v1.PowerLoss\x12<\n\x07ListOff\x12\x1b.fusion.v1.PowerListRequest\x1a\x14.fusion.v1.PowerList\x12\x42\n\rReadSitePower\x12\x1b.fusion.v1.PowerListRequest\x1a\x14.fusion.v1.SitePower2R\n\x05Racks\x12I\n\x0b\x43hangeHosts\x12\x1d.fusion.v1.ChangeHostsRequest\x1a\x1b.fusion.v1.ChangeHostsReply2\x87\x01\n\tWatchdogs\x12\x34\n\x04\x46\x65\x65\x64\x12\x16.fusion.v1.FeedRequest\x1a\x14.fusion.v1.FeedReply\x12\x44\n\rReadWatchdogs\x12\x1b.fusion.v1.PowerListRequest\x1a\x16.fusion.v1.WatchdogLog2d\n\x0bWithdrawals\x12U\n\x0fReportWithdrawn\x12!.fusion.v1.ReportWithdrawnRequest\x1a\x1f.fusion.v1.ReportWithdrawnReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -54,33 +54,31 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_POWERLISTREQUEST']._serialized_start=756
   _globals['_POWERLISTREQUEST']._serialized_end=798
   _globals['_POWERLIST']._serialized_start=801
-  _globals['_POWERLIST']._serialized_end=1165
-  _globals['_POWERLIST_OPERATORCUT']._serialized_start=980
-  _globals['_POWERLIST_OPERATORCUT']._serialized_end=1060
-  _globals['_POWERLIST_CRASH']._serialized_start=1062
-  _globals['_POWERLIST_CRASH']._serialized_end=1104
-  _globals['_POWERLIST_POWERON']._serialized_start=1106
-  _globals['_POWERLIST_POWERON']._serialized_end=1165
-  _globals['_SITEPOWER']._serialized_start=1168
-  _globals['_SITEPOWER']._serialized_end=1406
-  _globals['_SITEPOWER_CUT']._serialized_start=1285
-  _globals['_SITEPOWER_CUT']._serialized_end=1353
-  _globals['_SITEPOWER_ARRAYBOOTEDSENTRY']._serialized_start=1355
-  _globals['_SITEPOWER_ARRAYBOOTEDSENTRY']._serialized_end=1406
-  _globals['_POWERLOSS']._serialized_start=1408
-  _globals['_POWERLOSS']._serialized_end=1449
-  _globals['_REPORTWITHDRAWNREQUEST']._serialized_start=1451
-  _globals['_REPORTWITHDRAWNREQUEST']._serialized_end=1504
-  _globals['_REPORTWITHDRAWNREPLY']._serialized_start=1506
-  _globals['_REPORTWITHDRAWNREPLY']._serialized_end=1528
-  _globals['_POWER']._serialized_start=1531
-  _globals['_POWER']._serialized_end=1704
-  _globals['_POWERLOG']._serialized_start=1707
-  _globals['_POWERLOG']._serialized_end=1906
-  _globals['_RACKS']._serialized_start=1908
-  _globals['_RACKS']._serialized_end=1990
-  _globals['_WATCHDOGS']._serialized_start=1993
-  _globals['_WATCHDOGS']._serialized_end=2128
-  _globals['_WITHDRAWALS']._serialized_start=2130
-  _globals['_WITHDRAWALS']._serialized_end=2230
+  _globals['_POWERLIST']._serialized_end=1011
+  _globals['_POWERLIST_CRASH']._serialized_start=923
+  _globals['_POWERLIST_CRASH']._serialized_end=944
+  _globals['_POWERLIST_POWERON']._serialized_start=946
+  _globals['_POWERLIST_POWERON']._serialized_end=1005
+  _globals['_SITEPOWER']._serialized_start=1014
+  _globals['_SITEPOWER']._serialized_end=1252
+  _globals['_SITEPOWER_CUT']._serialized_start=1131
+  _globals['_SITEPOWER_CUT']._serialized_end=1199
+  _globals['_SITEPOWER_ARRAYBOOTEDSENTRY']._serialized_start=1201
+  _globals['_SITEPOWER_ARRAYBOOTEDSENTRY']._serialized_end=1252
+  _globals['_POWERLOSS']._serialized_start=1254
+  _globals['_POWERLOSS']._serialized_end=1295
+  _globals['_REPORTWITHDRAWNREQUEST']._serialized_start=1297
+  _globals['_REPORTWITHDRAWNREQUEST']._serialized_end=1350
+  _globals['_REPORTWITHDRAWNREPLY']._serialized_start=1352
+  _globals['_REPORTWITHDRAWNREPLY']._serialized_end=1374
+  _globals['_POWER']._serialized_start=1377
+  _globals['_POWER']._serialized_end=1550
+  _globals['_POWERLOG']._serialized_start=1553
+  _globals['_POWERLOG']._serialized_end=1752
+  _globals['_RACKS']._serialized_start=1754
+  _globals['_RACKS']._serialized_end=1836
+  _globals['_WATCHDOGS']._serialized_start=1839
+  _globals['_WATCHDOGS']._serialized_end=1974
+  _globals['_WITHDRAWALS']._serialized_start=1976
+  _globals['_WITHDRAWALS']._serialized_end=2076
 # @@protoc_insertion_point(module_scope)

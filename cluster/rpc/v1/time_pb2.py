@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x63luster/rpc/v1/time.proto\x12\tfusion.v1\"\x10\n\x0eGetTimeRequest\"\x12\n\x10PauseTimeRequest\"\x13\n\x11ResumeTimeRequest\" \n\x0fSetSpeedRequest\x12\r\n\x05speed\x18\x01 \x01(\x01\"<\n\x12\x41\x64vanceTimeRequest\x12\x12\n\nduration_s\x18\x01 \x01(\x01\x12\x12\n\nskip_quiet\x18\x02 \x01(\x08\"\xc2\x02\n\tTimeState\x12\r\n\x05now_s\x18\x01 \x01(\x01\x12\r\n\x05speed\x18\x02 \x01(\x01\x12\x15\n\rreached_speed\x18\x03 \x01(\x01\x12\x1a\n\x12\x66ollows_wall_clock\x18\x04 \x01(\x08\x12\x0e\n\x06paused\x18\x05 \x01(\x08\x12\x16\n\x0ewaits_for_disk\x18\x06 \x01(\x08\x12\x11\n\twaits_for\x18\x07 \x01(\t\x12\x0e\n\x06\x66older\x18\x08 \x01(\t\x12\x10\n\x08paused_s\x18\t \x01(\x01\x12\x0e\n\x06\x64isk_s\x18\n \x01(\x01\x12\x12\n\nstarting_s\x18\x0b \x01(\x01\x12\x10\n\x08\x62\x65hind_s\x18\x0c \x01(\x01\x12\x11\n\tstalled_s\x18\r \x01(\x01\x12\x17\n\x0fwaits_for_start\x18\x0e \x01(\x08\x12%\n\x05quiet\x18\x0f \x01(\x0b\x32\x16.fusion.v1.SkippedTime\"\x81\x01\n\x0bSkippedTime\x12\x11\n\tskipped_s\x18\x01 \x01(\x01\x12\x34\n\x0bnot_skipped\x18\x02 \x03(\x0b\x32\x1f.fusion.v1.SkippedTime.Obstacle\x1a)\n\x08Obstacle\x12\x0b\n\x03why\x18\x01 \x01(\t\x12\x10\n\x08lasted_s\x18\x02 \x01(\x01\"\x13\n\x11ListDelaysRequest\"a\n\tDelayList\x12*\n\x06\x64\x65lays\x18\x01 \x03(\x0b\x32\x1a.fusion.v1.DelayList.Delay\x1a(\n\x05\x44\x65lay\x12\x0f\n\x07until_s\x18\x01 \x01(\x01\x12\x0e\n\x06late_s\x18\x02 \x01(\x01\x32\xc8\x02\n\x04Time\x12:\n\x07GetTime\x12\x19.fusion.v1.GetTimeRequest\x1a\x14.fusion.v1.TimeState\x12>\n\tPauseTime\x12\x1b.fusion.v1.PauseTimeRequest\x1a\x14.fusion.v1.TimeState\x12@\n\nResumeTime\x12\x1c.fusion.v1.ResumeTimeRequest\x1a\x14.fusion.v1.TimeState\x12<\n\x08SetSpeed\x12\x1a.fusion.v1.SetSpeedRequest\x1a\x14.fusion.v1.TimeState\x12\x44\n\x0b\x41\x64vanceTime\x12\x1d.fusion.v1.AdvanceTimeRequest\x1a\x14.fusion.v1.TimeState0\x01\x32J\n\x06\x44\x65lays\x12@\n\nListDelays\x12\x1c.fusion.v1.ListDelaysRequest\x1a\x14.fusion.v1.DelayListB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x63luster/rpc/v1/time.proto\x12\tfusion.v1\"\x10\n\x0eGetTimeRequest\"\x12\n\x10PauseTimeRequest\"\x13\n\x11ResumeTimeRequest\"\x11\n\x0fHoldTimeRequest\" \n\x0fSetSpeedRequest\x12\r\n\x05speed\x18\x01 \x01(\x01\"<\n\x12\x41\x64vanceTimeRequest\x12\x12\n\nduration_s\x18\x01 \x01(\x01\x12\x12\n\nskip_quiet\x18\x02 \x01(\x08\"\xc2\x02\n\tTimeState\x12\r\n\x05now_s\x18\x01 \x01(\x01\x12\r\n\x05speed\x18\x02 \x01(\x01\x12\x15\n\rreached_speed\x18\x03 \x01(\x01\x12\x1a\n\x12\x66ollows_wall_clock\x18\x04 \x01(\x08\x12\x0e\n\x06paused\x18\x05 \x01(\x08\x12\x16\n\x0ewaits_for_disk\x18\x06 \x01(\x08\x12\x11\n\twaits_for\x18\x07 \x01(\t\x12\x0e\n\x06\x66older\x18\x08 \x01(\t\x12\x10\n\x08paused_s\x18\t \x01(\x01\x12\x0e\n\x06\x64isk_s\x18\n \x01(\x01\x12\x12\n\nstarting_s\x18\x0b \x01(\x01\x12\x10\n\x08\x62\x65hind_s\x18\x0c \x01(\x01\x12\x11\n\tstalled_s\x18\r \x01(\x01\x12\x17\n\x0fwaits_for_start\x18\x0e \x01(\x08\x12%\n\x05quiet\x18\x0f \x01(\x0b\x32\x16.fusion.v1.SkippedTime\"\x94\x01\n\x0bSkippedTime\x12\x11\n\tskipped_s\x18\x01 \x01(\x01\x12\x34\n\x0bnot_skipped\x18\x02 \x03(\x0b\x32\x1f.fusion.v1.SkippedTime.Obstacle\x12\x11\n\tsampled_s\x18\x03 \x01(\x01\x1a)\n\x08Obstacle\x12\x0b\n\x03why\x18\x01 \x01(\t\x12\x10\n\x08lasted_s\x18\x02 \x01(\x01\"\x13\n\x11ListDelaysRequest\"a\n\tDelayList\x12*\n\x06\x64\x65lays\x18\x01 \x03(\x0b\x32\x1a.fusion.v1.DelayList.Delay\x1a(\n\x05\x44\x65lay\x12\x0f\n\x07until_s\x18\x01 \x01(\x01\x12\x0e\n\x06late_s\x18\x02 \x01(\x01\x32\x88\x03\n\x04Time\x12:\n\x07GetTime\x12\x19.fusion.v1.GetTimeRequest\x1a\x14.fusion.v1.TimeState\x12>\n\tPauseTime\x12\x1b.fusion.v1.PauseTimeRequest\x1a\x14.fusion.v1.TimeState\x12@\n\nResumeTime\x12\x1c.fusion.v1.ResumeTimeRequest\x1a\x14.fusion.v1.TimeState\x12<\n\x08SetSpeed\x12\x1a.fusion.v1.SetSpeedRequest\x1a\x14.fusion.v1.TimeState\x12>\n\x08HoldTime\x12\x1a.fusion.v1.HoldTimeRequest\x1a\x14.fusion.v1.TimeState0\x01\x12\x44\n\x0b\x41\x64vanceTime\x12\x1d.fusion.v1.AdvanceTimeRequest\x1a\x14.fusion.v1.TimeState0\x01\x32J\n\x06\x44\x65lays\x12@\n\nListDelays\x12\x1c.fusion.v1.ListDelaysRequest\x1a\x14.fusion.v1.DelayListB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -38,24 +38,26 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_PAUSETIMEREQUEST']._serialized_end=76
   _globals['_RESUMETIMEREQUEST']._serialized_start=78
   _globals['_RESUMETIMEREQUEST']._serialized_end=97
-  _globals['_SETSPEEDREQUEST']._serialized_start=99
-  _globals['_SETSPEEDREQUEST']._serialized_end=131
-  _globals['_ADVANCETIMEREQUEST']._serialized_start=133
-  _globals['_ADVANCETIMEREQUEST']._serialized_end=193
-  _globals['_TIMESTATE']._serialized_start=196
-  _globals['_TIMESTATE']._serialized_end=518
-  _globals['_SKIPPEDTIME']._serialized_start=521
-  _globals['_SKIPPEDTIME']._serialized_end=650
-  _globals['_SKIPPEDTIME_OBSTACLE']._serialized_start=609
-  _globals['_SKIPPEDTIME_OBSTACLE']._serialized_end=650
-  _globals['_LISTDELAYSREQUEST']._serialized_start=652
-  _globals['_LISTDELAYSREQUEST']._serialized_end=671
-  _globals['_DELAYLIST']._serialized_start=673
-  _globals['_DELAYLIST']._serialized_end=770
-  _globals['_DELAYLIST_DELAY']._serialized_start=730
-  _globals['_DELAYLIST_DELAY']._serialized_end=770
-  _globals['_TIME']._serialized_start=773
-  _globals['_TIME']._serialized_end=1101
-  _globals['_DELAYS']._serialized_start=1103
-  _globals['_DELAYS']._serialized_end=1177
+  _globals['_HOLDTIMEREQUEST']._serialized_start=99
+  _globals['_HOLDTIMEREQUEST']._serialized_end=116
+  _globals['_SETSPEEDREQUEST']._serialized_start=118
+  _globals['_SETSPEEDREQUEST']._serialized_end=150
+  _globals['_ADVANCETIMEREQUEST']._serialized_start=152
+  _globals['_ADVANCETIMEREQUEST']._serialized_end=212
+  _globals['_TIMESTATE']._serialized_start=215
+  _globals['_TIMESTATE']._serialized_end=537
+  _globals['_SKIPPEDTIME']._serialized_start=540
+  _globals['_SKIPPEDTIME']._serialized_end=688
+  _globals['_SKIPPEDTIME_OBSTACLE']._serialized_start=647
+  _globals['_SKIPPEDTIME_OBSTACLE']._serialized_end=688
+  _globals['_LISTDELAYSREQUEST']._serialized_start=690
+  _globals['_LISTDELAYSREQUEST']._serialized_end=709
+  _globals['_DELAYLIST']._serialized_start=711
+  _globals['_DELAYLIST']._serialized_end=808
+  _globals['_DELAYLIST_DELAY']._serialized_start=768
+  _globals['_DELAYLIST_DELAY']._serialized_end=808
+  _globals['_TIME']._serialized_start=811
+  _globals['_TIME']._serialized_end=1203
+  _globals['_DELAYS']._serialized_start=1205
+  _globals['_DELAYS']._serialized_end=1279
 # @@protoc_insertion_point(module_scope)

@@ -54,6 +54,11 @@ class TimeStub:
                 request_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.SetSpeedRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
                 _registered_method=True)
+        self.HoldTime = channel.unary_stream(
+                '/fusion.v1.Time/HoldTime',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.HoldTimeRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
+                _registered_method=True)
         self.AdvanceTime = channel.unary_stream(
                 '/fusion.v1.Time/AdvanceTime',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.AdvanceTimeRequest.SerializeToString,
@@ -90,6 +95,13 @@ class TimeServicer:
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def HoldTime(self, request, context):
+        """Keeps time still until the call ends, apart from the operators' pause. It answers once it does.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def AdvanceTime(self, request, context):
         """Lets time pass as fast as it can, also in a pause, and reports its progress. Cancelling the call
         stops that. FAILED_PRECONDITION: the datacenter is not simulated.
@@ -119,6 +131,11 @@ def add_TimeServicer_to_server(servicer, server):
             'SetSpeed': grpc.unary_unary_rpc_method_handler(
                     servicer.SetSpeed,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.SetSpeedRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.SerializeToString,
+            ),
+            'HoldTime': grpc.unary_stream_rpc_method_handler(
+                    servicer.HoldTime,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_time__pb2.HoldTimeRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.SerializeToString,
             ),
             'AdvanceTime': grpc.unary_stream_rpc_method_handler(
@@ -234,6 +251,33 @@ class Time:
             target,
             '/fusion.v1.Time/SetSpeed',
             cluster_dot_rpc_dot_v1_dot_time__pb2.SetSpeedRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def HoldTime(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_stream(
+            request,
+            target,
+            '/fusion.v1.Time/HoldTime',
+            cluster_dot_rpc_dot_v1_dot_time__pb2.HoldTimeRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_time__pb2.TimeState.FromString,
             options,
             channel_credentials,

@@ -45,6 +45,11 @@ class VrmStub:
                 request_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.GetStatesRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.States.FromString,
                 _registered_method=True)
+        self.CountObjects = channel.unary_unary(
+                '/fusion.v1.Vrm/CountObjects',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.CountObjectsQuery.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.CountObjectsAnswer.FromString,
+                _registered_method=True)
         self.ListClusters = channel.unary_unary(
                 '/fusion.v1.Vrm/ListClusters',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.ListClustersRequest.SerializeToString,
@@ -228,6 +233,13 @@ class VrmServicer:
 
     def GetStates(self, request, context):
         """States of hosts and VMs in columns, for clients that poll often.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CountObjects(self, request, context):
+        """FAILED_PRECONDITION: the objects are parts of a distributed switch, and there is none.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -467,6 +479,11 @@ def add_VrmServicer_to_server(servicer, server):
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.GetStatesRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.States.SerializeToString,
             ),
+            'CountObjects': grpc.unary_unary_rpc_method_handler(
+                    servicer.CountObjects,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.CountObjectsQuery.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.CountObjectsAnswer.SerializeToString,
+            ),
             'ListClusters': grpc.unary_unary_rpc_method_handler(
                     servicer.ListClusters,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_vrm__pb2.ListClustersRequest.FromString,
@@ -692,6 +709,33 @@ class Vrm:
             '/fusion.v1.Vrm/GetStates',
             cluster_dot_rpc_dot_v1_dot_vrm__pb2.GetStatesRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_vrm__pb2.States.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def CountObjects(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Vrm/CountObjects',
+            cluster_dot_rpc_dot_v1_dot_vrm__pb2.CountObjectsQuery.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_vrm__pb2.CountObjectsAnswer.FromString,
             options,
             channel_credentials,
             insecure,

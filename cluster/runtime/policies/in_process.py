@@ -28,7 +28,6 @@ from cluster.runtime.policies.loading import PolicySource, made_for_planner
 from fusion.policy.balancing.agents import PlanningAgent
 from fusion.policy.balancing.custom import CustomPolicy
 from fusion.policy.balancing.packaged import chosen, is_custom
-from fusion.policy.balancing.settings import BalancingSettings
 from fusion.policy.balancing.state import ClusterState, Plan
 from fusion.policy.launch import place_initially
 from fusion.policy.placement import (
@@ -39,6 +38,7 @@ from fusion.policy.placement import (
     PlacementRequest,
 )
 from fusion.policy.supervised import Supervised
+from fusion.settings.balancing import BalancingSettings
 from fusion.spec import ClusterSpec, Datacenter, Placement
 
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Protocol
 
-from fusion.policy.balancing.settings import BalancingSettings
 from fusion.policy.balancing.state import ClusterState, Plan
 from fusion.policy.placement import Decision, HostsSnapshot, PlacementPolicy, PlacementRequest
+from fusion.settings.balancing import BalancingSettings
 from fusion.spec import ClusterSpec
 
 #: Gets the name of a cluster, and what is wrong with its policy: nothing after a good decision.

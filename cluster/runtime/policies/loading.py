@@ -29,7 +29,6 @@ from fusion.agents.policies import ConsolidationAgent, PlacementAgent, PowerMana
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.agents import Planner, PlanningAgent
 from fusion.policy.balancing.custom import METHODS, CustomPolicy
-from fusion.policy.balancing.settings import BalancingSettings
 from fusion.policy.balancing.state import ClusterState
 from fusion.policy.placement import (
     POLICIES,
@@ -40,6 +39,7 @@ from fusion.policy.placement import (
     PlacementRequest,
 )
 from fusion.policy.supervised import FAILURES, Supervised, in_one_line
+from fusion.settings.balancing import BalancingSettings
 from fusion.spec import ClusterSpec, Datacenter, Placement
 
 _BASES = PlacementAgent, ConsolidationAgent, PowerManagementAgent

@@ -16,7 +16,7 @@ from fusion.arrays import Codes
 from fusion.chaos.faults.guests import GuestFaults
 from fusion.chaos.faults.schedule import Fault
 from fusion.fleet.view import FleetView
-from fusion.vms.guest_faults.faults import GuestFault
+from fusion.settings.guest_faults import GuestFault
 
 #: Time that a crash waits for its guests to work after the end of the fault.
 COMPLETION_LIMIT_S = 30.0

@@ -38,8 +38,8 @@ from cluster.simulated.invariants.storage.pools import unserved_vms
 from fusion.fleet.view import FleetView
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
-from fusion.policy.balancing.settings import Automation
-from fusion.policy.hibernation_plan import NO_PLAN
+from fusion.settings.balancing import Automation
+from fusion.settings.hibernation import NO_PLAN
 from fusion.spec import CpuQos
 from fusion.storage.pool_spec import Condition, Departure, PoolKind
 from fusion.units import format_size

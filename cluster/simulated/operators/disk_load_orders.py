@@ -16,7 +16,7 @@ from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from cluster.simulated.operators.operator_action import OperatorAction
-from fusion.storage.load_spec import DISK_PROFILES, LIMITS, OPERATION_BYTES, DiskLoad, DiskRate
+from fusion.settings.disk_loads import DISK_PROFILES, LIMITS, OPERATION_BYTES, DiskLoad, DiskRate
 
 #: Lowest limit, and the load of boots. No limit may prolong a boot, since the time in which a run
 #: has to settle follows from its file.

@@ -29,7 +29,7 @@ class Busy(NamedTuple):
     """Something is under way that ends by itself, such as a migration or the boot of a host."""
 
     why: str
-    #: Time until the next scheduled event, if the work only waits for one; otherwise 0.
+    #: Time that may be skipped without missing the end of the work; 0 unless it only waits.
     waits_s: float = 0.0
 
 
@@ -49,7 +49,7 @@ class Activity:
         """Return what is under way; None if nothing changes before the next scheduled event."""
         self._follow_changes()
         if self._world.loop.now_s < self.settled_s:
-            return Busy(CHANGES)
+            return Busy(CHANGES, self.settled_s - self._world.loop.now_s)
         conditions = self._conditions()
         if conditions.work:
             return Busy(conditions.work)

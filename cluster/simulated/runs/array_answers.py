@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from functools import partial
 
 import grpc
@@ -26,6 +26,7 @@ from cluster.runtime.parties import VRM
 from cluster.simulated.network.direct import DirectChannel, Replaced, at_once, failure
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError
 from fusion.storage.catalog import Catalog
 from fusion.storage.reservations import Reservation
@@ -71,12 +72,14 @@ class ArrayAnswers:
         vrm = self._world.vrm_facts
         launched = self._world.datacenter.arrays
         catalog = Catalog(launched) if vrm is None else vrm.part(DatastoreLog).catalog
-        for spec in catalog.arrays.values():
+        names = request.names
+        arrays = {catalog.array_of.get(name) for name in names} or catalog.arrays
+        for spec in (each for each in catalog.arrays.values() if each.name in arrays):
             facts, reply = there.get(spec.name), None
             if facts is not None:
                 reply = storage_pb2.ListDatastoresReply()
                 keeper = self._world.arrays[spec.name].pools
-                for use in facts.datastores():
+                for use in facts.datastores(names):
                     reply.datastores.add(
                         name=use.name,
                         capacity_bytes=use.capacity_bytes,
@@ -87,15 +90,16 @@ class ArrayAnswers:
                         pool=pool_status(use.name, keeper.pools[use.name]) if keeper else None,
                     )
             answer.datastores.extend(
-                messages.datastore_answers(spec, reply, catalog.closed, self._world.datacenter)
+                messages.datastore_answers(
+                    spec, reply, catalog.closed, self._world.datacenter, names
+                )
             )
-        known = [each.name for each in answer.datastores]
-        for name in request.names:
-            if name not in known:
-                text = f"there is no datastore {name!r}; available: {', '.join(known) or 'none'}"
+        for name in names:
+            if all(each.name != name for each in answer.datastores):
+                known = ", ".join(catalog.array_of) or "none"
+                text = f"there is no datastore {name!r}; available: {known}"
                 raise failure(grpc.StatusCode.NOT_FOUND, text)
-        wanted = (each for each in answer.datastores if each.name in (request.names or known))
-        return vrm_pb2.ListDatastoresAnswer(datastores=wanted)
+        return answer
 
     def _plan[Request, Reply](
         self, method: Callable[[Request], Awaitable[Reply]], request: Request
@@ -137,11 +141,12 @@ class ArrayAnswers:
         query.CopyFrom(request)
         query.without_use = True
         answer = _answer(self._volumes.ListVolumes, query)
-        if not request.without_use:
+        if answer.volumes and not request.without_use:
+            ids = _ids(volume.id for volume in answer.volumes)
             uses = {
                 str(volume): use
                 for _, facts in self._answering()
-                for volume, use in facts.volume_uses().items()
+                for volume, use in facts.volume_uses(ids).items()
             }
             for volume in answer.volumes:
                 if (use := uses.get(volume.id)) is not None:
@@ -154,10 +159,11 @@ class ArrayAnswers:
         query = volumes_pb2.ListVolumeSnapshotsQuery(volume=request.volume, without_sizes=True)
         answer = _answer(self._volumes.ListVolumeSnapshots, query)
         if answer.snapshots and not request.without_sizes:
+            ids = _ids(snapshot.volume for snapshot in answer.snapshots)
             uses = {
                 number: use
                 for _, facts in self._answering()
-                for number, use in facts.volume_snapshot_uses().items()
+                for number, use in facts.volume_snapshot_uses(ids).items()
             }
             for snapshot in answer.snapshots:
                 if snapshot.number in uses:
@@ -182,6 +188,10 @@ class ArrayAnswers:
         for array in vm.spec.arrays:
             uses.update(there[array].snapshot_uses(vm.number))
         return service.listed(vm, uses)
+
+
+def _ids(texts: Iterable[str]) -> list[VolumeId]:
+    return [*filter(None, map(VolumeId.parse, texts))]
 
 
 def _answer[Request, Reply](

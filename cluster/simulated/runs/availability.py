@@ -20,11 +20,11 @@ from cluster.simulated.runs.followed_failovers import FollowedFailovers
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.services.clients import own_clients
 from fusion.base.request_counts import RequestCounts
+from fusion.base.volume_id import VolumeId
 from fusion.policy.availability.failover_times import failover_bound, ha_delay_s
 from fusion.spec import Datacenter
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.pool_spec import Condition
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.states import vm_id
 
 #: Time limit for the check of all ledgers.

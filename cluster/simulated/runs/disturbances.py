@@ -36,6 +36,9 @@ if TYPE_CHECKING:
 #: Time between the last action of the operator and the end, in multiples of ``settling_s``.
 REST_SETTLINGS = 2
 
+#: Share of a run in which the operator is busy in any case.
+_LEAST_BUSY_SHARE = 1 / 3
+
 
 class Disturbances:
     """Disturbances of a run: faults, actions of an operator, and VMs that come and go."""
@@ -150,8 +153,9 @@ def _last_change_s(datacenter: Datacenter, now_s: float) -> float:
 
 
 def orders_until_s(request: RunRequest) -> float:
-    """Return when the operator and aimed faults stop; below 0, the run is too short for any."""
-    return request.for_s - REST_SETTLINGS * settling_s(request.datacenter)
+    """Return when the operator and aimed faults stop. A short run cuts the rest after that."""
+    rest_s = REST_SETTLINGS * settling_s(request.datacenter)
+    return max(request.for_s - rest_s, _LEAST_BUSY_SHARE * request.for_s)
 
 
 def schedule_of(request: RunRequest) -> Schedule:

@@ -12,6 +12,7 @@ from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.failovers.ha_cover import HaCover
 from cluster.telemetry.failovers.recoveries import Recoveries
+from cluster.telemetry.vrm_records import VrmRecords
 
 
 class FollowedFailovers:
@@ -22,9 +23,8 @@ class FollowedFailovers:
         self._channel = PresentVrm(reads_dead_vrm=True)
         self._vrm = vrm_pb2_grpc.VrmStub(self._channel)
         self._cover = HaCover()
-        self._failovers: dict[int, vrm_pb2.Failover] = {}  # by number
-        #: Failovers up to this number have ended, and are not read again.
-        self._ended = 0
+        self._records = VrmRecords(self._channel)
+        self._failovers: list[vrm_pb2.Failover] = []
 
     def read(self) -> None:
         """Add what is new in the records of the VRM, if that has any."""
@@ -40,7 +40,7 @@ class FollowedFailovers:
         return Recoveries(
             datacenter=world.datacenter,
             record=world.guests.record,
-            failovers=list(self._failovers.values()),
+            failovers=self._failovers,
             cover=self._cover,
             elsewhere=frozenset(vm.spec.name for vm in (there.vms() if there else ()) if vm.host),
             zero_s=0.0,
@@ -48,8 +48,5 @@ class FollowedFailovers:
         )
 
     async def _read(self) -> None:
-        found = await self._vrm.ListFailovers(vrm_pb2.ListFailoversQuery(after=self._ended))
-        self._failovers.update((each.number, each) for each in found.failovers)
-        under_way = (each.number - 1 for each in found.failovers if each.ended_s < 0)
-        self._ended = min(under_way, default=max(self._failovers, default=0))
+        self._failovers = await self._records.failovers.read()
         self._cover.update(await self._vrm.GetStates(vrm_pb2.GetStatesRequest(with_ha=True)))

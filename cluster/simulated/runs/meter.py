@@ -81,6 +81,7 @@ class Meter:
         self.moves = MigrationCounter(world)
         self._finished = False
         world.loop.after_instant.follow(self.update)
+        world.loads_changed.follow(self.update)
         world.supply.hosts_changed.follow(self._change_hosts)
 
     def _change_hosts(self, datacenter: Datacenter, name: str) -> None:

@@ -16,18 +16,14 @@ from cluster.rpc.site_power import site_power_to_message
 from cluster.rpc.v1 import power_pb2 as pb
 from cluster.rpc.v1.power_pb2_grpc import PowerLogServicer, PowerServicer
 from cluster.runtime.faults import FaultControl
-from cluster.runtime.log import Logger
 from cluster.runtime.network import Network
 from cluster.runtime.parties import BMC
-from cluster.runtime.power import CUT_BY_OPERATOR
 from cluster.simulated.network.serving import Handlers, ServedMethods
 from cluster.simulated.world.power import SimulatedPower
 from cluster.simulated.world.world import SimulatedWorld
 
 if TYPE_CHECKING:
     from cluster.simulated.chaos.by_hand import SimulatedFaults
-
-log = Logger(__name__)
 
 #: Sender of questions to the VRM. It is no party, so that no fault of links affects it.
 _SENDER = "faults"
@@ -78,10 +74,7 @@ class _PowerService(PowerServicer, PowerLogServicer):
 
     @unary
     async def Off(self, request: pb.PowerRequest) -> pb.PowerReply:
-        if request.by_operator:
-            self._supply.check_present(request.host)
-            log.info(CUT_BY_OPERATOR, host=request.host)
-        return await _reply(partial(self._power.off, by_operator=request.by_operator), request)
+        return await _reply(self._power.off, request)
 
     @unary
     async def Reset(self, request: pb.PowerRequest) -> pb.PowerReply:
@@ -93,11 +86,9 @@ class _PowerService(PowerServicer, PowerLogServicer):
 
     @unary
     async def ListOff(self, request: pb.PowerListRequest) -> pb.PowerList:
-        crashes = (pb.PowerList.Crash(host=it, by_operator=True) for it in self._supply.crashed)
         power_ons = self._supply.power_ons() if request.with_power_ons else ()
         return pb.PowerList(
             hosts=self._supply.without_power,
-            crashes=crashes,
             power_ons=(pb.PowerList.PowerOn(**each._asdict()) for each in power_ons),
         )
 

@@ -8,6 +8,7 @@ import grpc
 
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.guest_clusters.service import GuestClustersService
+from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
 from cluster.simulated.network.direct import DirectChannel
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.runs.array_answers import ArrayAnswers
@@ -35,6 +36,6 @@ class PresentVrm(DirectChannel):
                 "/fusion.v1.GuestClusters/ListGuestClusters": self._guest_clusters,
             }
 
-    def _guest_clusters(self, _: object) -> object:
+    def _guest_clusters(self, request: ListGuestClustersRequest) -> object:
         assert self._facts is not None
-        return self._facts.part(GuestClustersService).last_seen()
+        return self._facts.part(GuestClustersService).last_seen(request.only)

@@ -16,11 +16,12 @@ from typing import Any
 from cluster.files.datacenter.loader import source_files
 from cluster.files.datacenter.reading.sources import Source
 from cluster.runtime.policies.loading import all_sources
+from cluster.runtime.version import VERSION
 from cluster.system.features import system_title
 from fusion.spec import Datacenter, Trace
 
 #: Libraries that could affect arithmetic, messages or the order of events.
-LIBRARIES = ("fusion-datacenter", "grpcio", "numpy", "protobuf", "structlog")
+LIBRARIES = ("grpcio", "numpy", "protobuf", "structlog")
 
 _SUFFIXES = (".py", ".yaml")
 
@@ -91,8 +92,9 @@ def _source_files(folder: str, name: str) -> Iterator[tuple[str, str]]:
 
 
 def library_versions() -> dict[str, str]:
-    """Return the versions of Python and of all ``LIBRARIES``, and the name of the system."""
+    """Return the versions of Python, this package and all ``LIBRARIES``, and the system."""
     versions = {"python": platform.python_version(), "system": system_title()}
+    versions["fusion-datacenter"] = VERSION
     for library in LIBRARIES:
         try:
             versions[library] = metadata.version(library)

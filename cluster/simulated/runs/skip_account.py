@@ -15,18 +15,19 @@ class SkipAccount:
         #: Why the time that passes now is not skipped.
         self.cause = cause
         self._booked_s = from_s  # all time up to this instant is in one of the sums below
-        self._skipped_s = 0.0
+        self._skipped_s = self._sampled_s = 0.0
         self._exact_s = defaultdict[str, float](float)  # by cause
 
     def run_until(self, now_s: float) -> None:
         self._exact_s[self.cause] += now_s - self._booked_s
         self._booked_s = now_s
 
-    def skip(self, skip: Skip) -> None:
+    def skip(self, skip: Skip, *, is_sampled: bool) -> None:
         self._skipped_s += skip.lasting_s
+        self._sampled_s += skip.lasting_s * is_sampled
         self._booked_s = skip.at_s + skip.lasting_s
 
     def until(self, now_s: float) -> SkippedTime:
         earlier = (Obstacle(*each) for each in self._exact_s.items())
         rest = Obstacle(self.cause, now_s - self._booked_s)
-        return SkippedTime.of(self._skipped_s, (*earlier, rest))
+        return SkippedTime.of(self._skipped_s, (*earlier, rest), self._sampled_s)

@@ -16,7 +16,8 @@ from cluster.simulated.world.skipping import (
     vrm_hangs,
 )
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.chaos.faults.kinds import FailureMode
+from fusion.chaos.faults.kinds import FailureMode, FaultKind
+from fusion.spec import Datacenter
 
 #: Faults that act by chance or on loads. During all others, each period repeats the one before.
 NON_PERIODIC_MODES = (FailureMode.DEGRADED_NETWORK, FailureMode.EXTRA_LOAD)
@@ -31,6 +32,13 @@ def silence_s(world: SimulatedWorld) -> float:
     return math.ceil(lease_s / KEEPALIVE_S) * KEEPALIVE_S
 
 
+def intervals_of_file(datacenter: Datacenter) -> set[float]:
+    """Return the intervals of ticks, heartbeats, renewals and requests."""
+    intervals_s = {datacenter.tick_s, datacenter.renewal_s, datacenter.heartbeat_interval_s}
+    intervals_s |= {client.every_s for client in datacenter.clients}
+    return intervals_s | {request.every_s for request in datacenter.traffic.requests}
+
+
 def conditions_of_world(
     world: SimulatedWorld, unchanged_s: float, *, counts_messages: bool, extrapolates: bool
 ) -> SkipConditions:
@@ -38,17 +46,16 @@ def conditions_of_world(
     heartbeat_s = world.datacenter.heartbeat_interval_s
     conditions = SkipConditions(unchanged_s, extrapolates, lead_s=LEAD * heartbeat_s)
     conditions.intervals_s.add(KEEPALIVE_S)
-    for datacenter in (site.datacenter for site in world.sites):
-        conditions.intervals_s |= {datacenter.tick_s, datacenter.renewal_s}
-        conditions.intervals_s.add(datacenter.heartbeat_interval_s)
-        conditions.intervals_s |= {client.every_s for client in datacenter.clients}
-        conditions.intervals_s |= {request.every_s for request in datacenter.traffic.requests}
+    for site in world.sites:
+        conditions.intervals_s |= intervals_of_file(site.datacenter)
     if world.second_site is not None:
         conditions.cannot_skip("there is a second site")
     for span in world.faults:
         spec = span.fault.kind.spec
-        # The messages that a partition holds back arrive at its end, and cannot be counted.
-        spoils_counts = counts_messages and spec.cuts_links
+        # What a partition or a hung host holds back arrives at its end, and can't be counted.
+        spoils_counts = counts_messages and (
+            spec.cuts_links or span.fault.kind is FaultKind.HOST_HANG
+        )
         if span.ended_s is None and (spec.mode in NON_PERIODIC_MODES or spoils_counts):
             conditions.cannot_skip(f"fault {span.fault.kind} was active")
     # Before that, no role can tell that the last change has silenced a peer.
@@ -63,7 +70,7 @@ def add_conditions_of_roles(world: SimulatedWorld, conditions: SkipConditions) -
     clients = world.datacenter.clients if facts is None else facts.clients
     conditions.asked_vms = {vm for client in clients for vm in client.vms}
     for site in world.sites:
-        for role in (site.living_vrm, *site.supply.living_agents()):
+        for role in (site.living_vrm, *site.arrays.values(), *site.supply.living_agents()):
             if role is not None:
                 role.add_skip_conditions(conditions)
         site.supply.history.add_skip_conditions(conditions)
@@ -101,6 +108,11 @@ def add_conditions_of_timers(
 
     Only the clock of the VRM jumps. The wait of any other role would end late by the whole skip.
     """
+    for call in world.fabric.open_calls:
+        # A lease after a fault, the calls of roles to a silent party only repeat themselves.
+        may_matter = conditions.leases_may_end or call.party is None
+        if may_matter and (call.timeout_s or 0.0) > longest_interval_s:
+            conditions.busy_with("a call was waiting for its time limit")
     exempt = {*map(id, conditions.rescheduled)}
     for timer in timers:
         callback, _, context = timer.step

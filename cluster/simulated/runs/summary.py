@@ -36,6 +36,7 @@ def document_of(outcome: RunOutcome) -> dict[str, Any]:
         document["policy_failures"] = [each._asdict() for each in outcome.policy_failures]
     if outcome.quiet is not None:
         document["skipped_s"] = outcome.quiet.skipped_s
+        document["sampled_s"] = outcome.quiet.sampled_s
         document["not_skipped"] = [asdict(each) for each in outcome.quiet.not_skipped]
     if outcome.interrupted:
         document["interrupted"] = True

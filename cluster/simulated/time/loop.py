@@ -17,7 +17,7 @@ import math
 import sys
 from collections import Counter, deque
 from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator, Sequence
-from contextlib import nullcontext
+from contextlib import contextmanager, nullcontext
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
 from typing import Any, NoReturn, final
@@ -179,12 +179,17 @@ class VirtualLoop(asyncio.AbstractEventLoop):
                 timer._when, timer.set_s = when + own_s, timer.set_s + own_s
             self.schedule(when + own_s, timer)
 
-    def skip(self, duration_s: float) -> None:
-        """Let time pass in which no timer is due."""
-        steady_s = self.now_s - self.skipped_s
-        self.now_s += duration_s
-        self.skipped_s += duration_s
-        if self.now_s - self.skipped_s < steady_s:  # no clock may go back by rounding
+    @contextmanager
+    def skipping(self, duration_s: float) -> Iterator[Callable[[float], None]]:
+        """Let time pass in which no timer is due. Yield a function that stops at its instants."""
+        began_s, skipped_s = self.now_s, self.skipped_s
+
+        def stop_at(at_s: float) -> None:
+            self.now_s, self.skipped_s = at_s, skipped_s + at_s - began_s
+
+        yield stop_at
+        self.now_s, self.skipped_s = began_s + duration_s, skipped_s + duration_s
+        if self.now_s - self.skipped_s < began_s - skipped_s:  # no clock may go back by rounding
             self.now_s = math.nextafter(self.now_s, math.inf)
 
     # --- tasks

@@ -35,10 +35,6 @@ class Party:
         if self.dead:  # made by a task that is ending: it ends too, without a report
             _end(task)
 
-    def open_tasks(self) -> list[asyncio.Task[Any]]:
-        """Return the tasks that are not done, in the order of their creation."""
-        return [task for task in self._tasks if not task.done()]
-
     def end_tasks(self) -> None:
         """Cancel every task, and ignore its outcome."""
         for task in list(self._tasks):

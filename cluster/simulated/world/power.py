@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 from typing import Any, NamedTuple
 
 import grpc
@@ -87,7 +86,6 @@ class SimulatedPowerSupply:
         self._delays = _delays(datacenter, self._starting)
         self._cuts = dict.fromkeys(self._chassis, 0)
         self._losses = PowerLosses()
-        self._crashed: set[str] = set()
         self.history = SimulatedPowerHistory(datacenter.arrays, clock)
         #: Whether processes take no time to start.
         self.starts_at_once = False
@@ -99,6 +97,8 @@ class SimulatedPowerSupply:
         self.agent_started = Event[[SimulatedProcess, Agent]]()
         #: Called with every host that has come on.
         self.came_on = Event[[str]]()
+        #: Called before a host is switched or removed on request, rather than by a fault.
+        self.taken_over = Event[[str]]()
         #: Called when a host gets or loses power, hangs or continues.
         self.working_changed = Event[[]]()
         #: Called with the datacenter after each addition or removal of a host, and with its name.
@@ -118,6 +118,7 @@ class SimulatedPowerSupply:
                 self._delays[name] = _delays(datacenter, self._starting)[name]
                 self._cuts[name] = self.incarnations[name] = 0
                 self.powered[name] = self.requested[name] = False
+            self.taken_over(name)
             self.hosts_changed(datacenter, name)
         for host in [host for host, on in self.requested.items() if on]:
             if host not in self._present:  # the end of a fault has switched it on meanwhile
@@ -127,12 +128,6 @@ class SimulatedPowerSupply:
     def without_power(self) -> list[str]:
         """Names of hosts that are off, and that are not being switched on."""
         return [host for host, on in self.requested.items() if not on and host in self._present]
-
-    @property
-    def crashed(self) -> list[str]:
-        """Names of hosts that ``host crash`` stopped, and that nobody has switched since."""
-        crashed = self._crashed & self._present
-        return sorted(host for host in crashed if not self._switching[host].locked())
 
     @property
     def not_working(self) -> set[str]:
@@ -159,6 +154,11 @@ class SimulatedPowerSupply:
     def living_agents(self) -> list[Agent]:
         return [self.agents[name] for name, process in self._processes.items() if process.alive]
 
+    def working_agents(self) -> list[Agent]:
+        """Return the living agents that don't hang."""
+        processes = self._processes.items()
+        return [self.agents[name] for name, it in processes if it.alive and not it.party.frozen]
+
     def process(self, host: str) -> SimulatedProcess | None:
         """Return the living process of ``host``, if there is one."""
         process = self._processes.get(self.chassis(host).name)
@@ -174,7 +174,6 @@ class SimulatedPowerSupply:
                 self.check_present(host)
                 process = running = self.process(host)
                 if process is not None and self.powered[host]:
-                    self._crashed.discard(host)
                     return self.incarnations[host]
                 self.incarnations[host] += 1
                 cuts = self._cuts[host]
@@ -188,20 +187,15 @@ class SimulatedPowerSupply:
             if not process.alive:
                 raise FusionError(f"host {host}: its process died while powering on")
             self.powered[host] = True
-            self._crashed.discard(host)
             self._losses.note_power_on(host, self.incarnations[host], self._clock.now())
             self.came_on(host)
             self.working_changed()
             return self.incarnations[host]
 
-    async def off(self, host: str, *, by_operator: bool = False) -> int:
+    async def off(self, host: str) -> int:
         """Cut the power of ``host`` alone, immediately, also while it is coming on."""
         packed = len(self.chassis(host).hosts) > 1
         process = self.process(host)
-        if not by_operator:
-            self._crashed.discard(host)
-        elif self.requested[host]:
-            self._crashed.add(host)
         self.requested[host] = False
         self._cuts[host] += 1
         if process is not None and packed:
@@ -318,13 +312,13 @@ class SimulatedPower:
         self._party = party
 
     async def on(self, host: str) -> int:
-        return await self._run(self._supply.on, host)
+        return await self._switch(self._supply.on, host)
 
-    async def off(self, host: str, *, by_operator: bool = False) -> int:
-        return await self._run(partial(self._supply.off, by_operator=by_operator), host)
+    async def off(self, host: str) -> int:
+        return await self._switch(self._supply.off, host)
 
     async def reset(self, host: str) -> int:
-        return await self._run(self._supply.reset, host)
+        return await self._switch(self._supply.reset, host)
 
     async def without_power(self) -> Sequence[str]:
         return self._supply.without_power
@@ -341,6 +335,13 @@ class SimulatedPower:
             return 0
 
         await self._run(change, "")
+
+    async def _switch(self, switch: Callable[[str], Awaitable[int]], host: str) -> int:
+        async def take_over(_: str) -> int:
+            self._supply.taken_over(host)
+            return await switch(host)
+
+        return await self._run(take_over, host)
 
     async def _run(self, switch: Callable[[str], Coroutine[Any, Any, int]], host: str) -> int:
         if self._party.dead:

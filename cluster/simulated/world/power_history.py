@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
@@ -26,13 +26,20 @@ class SimulatedPowerHistory:
 
     def __init__(self, arrays: tuple[ArraySpec, ...], clock: Clock) -> None:
         self._clock = clock
-        self._boot_s = {name: it.boot_s for it in arrays for name in (it.name, *it.nodes)}
+        self._arrays = {name: it for it in arrays for name in (it.name, *it.nodes)}
+        #: Arrays and nodes that have not finished a boot since a power cut.
+        self._cold: set[str] = set()
         #: Instant at which each array or node that boots has got its power.
         self._powered_s: dict[str, float] = {}
         self._cuts: deque[_Cut] = deque(maxlen=_KEPT_CUTS)
 
     def takes_time_to_boot(self, name: str) -> bool:
-        return self._boot_s.get(name, 0.0) > 0
+        """Return whether ``name`` has to boot once its present crashes are over."""
+        array = self._arrays.get(name)
+        return array is not None and array.boot_after_s(is_power_cut=name in self._cold) > 0
+
+    def note_power_cut(self, names: Iterable[str]) -> None:
+        self._cold.update(names)
 
     def is_booting(self, name: str) -> bool:
         return name in self._powered_s
@@ -44,10 +51,11 @@ class SimulatedPowerHistory:
     async def boot(self, name: str) -> bool:
         """Wait for the boot of ``name``; return False if it has lost its power meanwhile."""
         powered_s = self._powered_s[name] = self._clock.now()
-        await self._clock.sleep(self._boot_s[name])
+        await self._clock.sleep(self._arrays[name].boot_s)
         if self._powered_s.get(name) != powered_s:
             return False
         del self._powered_s[name]
+        self._cold.discard(name)
         return True
 
     @contextmanager
@@ -69,5 +77,5 @@ class SimulatedPowerHistory:
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
         for name, powered_s in self._powered_s.items():
             conditions.expect(
-                f"{name} is booting", powered_s + self._boot_s[name] - self._clock.now()
+                f"{name} is booting", powered_s + self._arrays[name].boot_s - self._clock.now()
             )

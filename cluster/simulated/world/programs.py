@@ -42,7 +42,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.schedule import Fault
 from fusion.programs.facts import ListedVm
 from fusion.programs.published import Published
-from fusion.programs.spec import RunningProgram
+from fusion.settings.programs import RunningProgram
 from fusion.vms.states import VmState
 
 #: Emulated time between two steps. The world is never further ahead of the wall clock than this.

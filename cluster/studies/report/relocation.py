@@ -8,7 +8,7 @@ from pathlib import Path
 from cluster.files.datacenter.carried import Dropped
 from cluster.files.datacenter.moves.after_file import FILE_NAME, AfterFile
 from cluster.files.datacenter.resolved import resolved_text
-from cluster.files.output_files import reported, write_text
+from cluster.files.output_files import reported, write_output
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, grid
@@ -96,9 +96,9 @@ def write_relocation(found: Relocation, after: AfterFile | None, folder: Path) -
         for path, text in after.texts():
             with reported(folder / path):
                 (folder / path).parent.mkdir(exist_ok=True)
-            write_text(folder / path, text)
+            write_output(folder / path, text)
     elif len(found.datacenter.vms) <= MOST_WRITTEN:
-        write_text(folder / FILE_NAME, resolved_text(found.datacenter))
+        write_output(folder / FILE_NAME, resolved_text(found.datacenter, with_secrets=False))
 
 
 def _left_out(found: Relocation) -> Markup:

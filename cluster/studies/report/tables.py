@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from math import isnan
 from pathlib import Path
 
-from cluster.files.output_files import write_text
+from cluster.files.output_files import write_output
 from cluster.files.tables.writer import TableWriter
 from cluster.studies.comparison import Compared
 from fusion.studies.figures import FIGURES
@@ -25,7 +25,7 @@ def write_table(path: Path, rows: Iterable[Row]) -> None:
     """Write ``rows``, of which the first has the names of the columns."""
     text = io.StringIO()
     TableWriter(text).write_rows(rows)
-    write_text(path, text.getvalue())
+    write_output(path, text.getvalue())
 
 
 def _policies(results: Sequence[Compared]) -> Iterator[Row]:

@@ -124,6 +124,16 @@ def _part(
     return part
 
 
+def delayed(encoded: bytes, delay_s: float) -> bytes:
+    """Return encoded host entries or events, with ``delay_s`` added to their instants."""
+    part = Journal.FromString(encoded)
+    for entry in part.hosts:
+        _delay(entry, delay_s)
+    for event in part.events:
+        _delay(event, delay_s)
+    return part.SerializeToString()
+
+
 def _delay(message: Message, delay_s: float) -> None:
     """Add ``delay_s`` to all instants in a journal, or in a part of it."""
     for field in message.DESCRIPTOR.fields:

@@ -68,13 +68,15 @@ class ClientCounters:
             self.since_s = self.answered_s = ended_s
 
     def repeat(
-        self, count: int, outcome: RequestOutcome, latency_s: float, lasting_s: float
+        self, count: int, outcome: RequestOutcome, latencies_s: Sequence[float], lasting_s: float
     ) -> None:
-        """Count equal requests over the next ``lasting_s``, which is skipped."""
+        """Count requests over the next ``lasting_s``, which is skipped, like some recent ones."""
         self.outcomes[outcome] += count
         if outcome is RequestOutcome.ANSWERED and self.answered_s is not None:
-            self.latency_counts[bisect_left(LATENCY_BOUNDS_S, latency_s)] += count
-            self.latency_sum_s += count * latency_s
+            for place, latency_s in enumerate(latencies_s):
+                times = (count + place) // len(latencies_s)
+                self.latency_counts[bisect_left(LATENCY_BOUNDS_S, latency_s)] += times
+                self.latency_sum_s += times * latency_s
             self.since_s = self.answered_s = self.answered_s + lasting_s
 
     def gap_s(self, now_s: float) -> float:

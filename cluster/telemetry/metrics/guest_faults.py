@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from prometheus_client.core import Metric, Sample
 
 from cluster.telemetry.metrics.exposition import LabelSet
-from fusion.vms.guest_faults.faults import GuestFault
+from fusion.settings.guest_faults import GuestFault
 
 
 def vm_faults(

@@ -11,7 +11,7 @@ from cluster.telemetry.metrics.vm_gauges import vm_gauges
 from fusion.arrays import Floats, Ints, sums
 from fusion.fleet.frames import MemoryUse
 from fusion.hosts.memory.places import Mechanism
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 
 
 def host_memory(use: MemoryUse, labels: Sequence[LabelSet]) -> Iterator[Metric]:

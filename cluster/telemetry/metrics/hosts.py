@@ -25,8 +25,8 @@ from fusion.fleet.numa import NumaUse
 from fusion.fleet.paces import GuestPaces
 from fusion.fleet.sharing import SharedMemory
 from fusion.fleet.view import CODE_OF, STATES, FleetView, HostColumns, VmColumns
+from fusion.settings.guest_faults import GuestFault
 from fusion.spec import HostSpec
-from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.states import VmState, vm_id
 
 

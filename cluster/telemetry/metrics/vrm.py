@@ -115,9 +115,8 @@ def _series(
     return field(default_factory=dict if labels else int, metadata={"series": series})
 
 
-#: Figures by one label, as text or as a tuple, and by two.
+#: Figures by one label, and by two.
 ByLabel = Mapping[str, float]
-ByOne = Mapping[tuple[str], int]
 ByTwo = Mapping[tuple[str, str], int]
 
 

@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 from cluster.system import sockets
 from cluster.telemetry.notifications.notification import AlarmChangeKind, Notification
 from cluster.telemetry.notifications.receiver import TIME_LIMIT_S, NotDelivered
-from fusion.availability.alarm_rules.receivers import SYSLOG_PORTS, syslog_address
+from fusion.settings.alarm_receivers import SYSLOG_PORTS, syslog_address
 
 _LOCAL0 = 16
 _INFORMATIONAL = 6

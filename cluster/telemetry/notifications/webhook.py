@@ -9,7 +9,7 @@ from urllib.parse import quote
 
 from cluster.telemetry.notifications.notification import Notification
 from cluster.telemetry.notifications.receiver import TIME_LIMIT_S, NotDelivered, Rejected
-from fusion.availability.alarm_rules.receivers import web_address
+from fusion.settings.alarm_receivers import web_address
 
 #: Answers of 4xx after which a request may succeed later.
 _LATER = (408, 425, 429)

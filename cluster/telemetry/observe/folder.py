@@ -47,12 +47,30 @@ def write(
     steady: bool = False,
     grafana_url: str = "",
 ) -> list[Path]:
-    """Write all files, and return them.
+    """Write all files to a folder that no user writes to, and return them.
 
     ``configuration`` is that of Prometheus, where there is one, and ``scrape_s`` its scrape
     interval. Rules for ``steady`` time do not read their own results, so they can be backfilled.
     Links in alerts begin with ``grafana_url``.
     """
+    contents = texts(
+        folder, datacenter, prometheus_url, scrape_s, steady=steady, grafana_url=grafana_url
+    )
+    if configuration is not None:
+        contents[PROMETHEUS_YML] = configuration
+    return [_written(folder / name, text) for name, text in contents.items()]
+
+
+def texts(
+    folder: Path,
+    datacenter: Datacenter,
+    prometheus_url: str = DEFAULT_PROMETHEUS_URL,
+    scrape_s: float = SCRAPE_S,
+    *,
+    steady: bool = False,
+    grafana_url: str = "",
+) -> dict[str, str]:
+    """Return the files that ``write`` writes without a configuration, by their paths."""
     timing = Timing.of(datacenter, scrape_s, steady=steady)
     dashboards = folder.absolute() / DASHBOARDS
     contents = {
@@ -66,9 +84,7 @@ def write(
         contents[f"{DASHBOARDS}/{dashboard.name}.json"] = dashboard_json(
             dashboard, timing, datacenter
         )
-    if configuration is not None:
-        contents[PROMETHEUS_YML] = configuration
-    return [_written(folder / name, text) for name, text in contents.items()]
+    return contents
 
 
 def write_rules(folder: Path, datacenter: Datacenter, grafana_url: str) -> None:

@@ -18,7 +18,8 @@ from cluster.telemetry.state_history.states import VmDisplayState
 from fusion.errors import InvalidInput
 
 TABLES, FRAMES = "picture.json", "picture.bin"
-FORMAT = 1
+#: Rises when readers come to rely on a new key; see ``cluster.tools.console.upgrades``.
+FORMAT = 2
 
 
 class HistoryFileWriter:
@@ -126,7 +127,7 @@ def summary(document: Mapping[str, Any]) -> dict[str, Any]:
 
 
 class HistoryFile:
-    """A history file on disk."""
+    """A history file on disk, in the format in which it was written."""
 
     def __init__(self, folder: Path) -> None:
         path = folder / TABLES
@@ -145,10 +146,13 @@ class HistoryFile:
 
     def _checked(self, path: Path, found: Any) -> dict[str, Any]:
         """Return ``found`` if it is complete, and so are the frames."""
-        if not isinstance(found, dict) or "format" not in found:
+        if not isinstance(found, dict) or not isinstance(found.get("format"), int):
             raise InvalidInput(f"{path} is damaged: not a state history")
-        if found["format"] != FORMAT:
-            raise InvalidInput(f"{path}: written by a newer version of fusion")
+        if found["format"] > FORMAT:
+            raise InvalidInput(
+                f"{path} was written by a newer version of fusion (format {found['format']}; this "
+                f"version reads up to {FORMAT}); upgrade fusion to open it"
+            )
         try:
             expected = sum(int(size) for *_, size in found["chunks"])
             missing = {"about", "tables", "logs", "facts", "counts"} - found.keys()

@@ -39,8 +39,8 @@ from cluster.telemetry.state_history.sections.storage import Storage
 from cluster.telemetry.state_history.sections.tasks import Tasks
 from cluster.telemetry.state_history.states import NOT_ON_HOST, HostDisplayState
 from fusion.availability.assumed_values import has_objective
-from fusion.availability.platforms import PLATFORMS
 from fusion.base.host_names import HostNames
+from fusion.settings.platforms import PLATFORMS
 from fusion.spec import Datacenter
 
 log = Logger(__name__)

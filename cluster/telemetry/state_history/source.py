@@ -13,19 +13,25 @@ from cluster.telemetry.state_history.states import VmDisplayState
 from fusion.health.faults import InjectedFault
 
 Row = dict[str, Any]
+#: A state history without its frames, as ``picture.json`` has it.
+Document = dict[str, Any]
 #: Instant of a sample, its numbers of VMs by display state, and whether the VRM was away.
 Counts = Sequence[float]
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A state history without its frames. Earlier versions lack some tables and facts."""
+    """A state history without its frames."""
 
     about: Mapping[str, Any]
     tables: Mapping[str, Mapping[str, Any]]
     logs: Mapping[str, Sequence[Any]]
     facts: Mapping[str, Any]
     counts: Sequence[Counts]
+
+    @classmethod
+    def of(cls, document: Mapping[str, Any]) -> Source:
+        return cls(*(document[key] for key in ("about", "tables", "logs", "facts", "counts")))
 
     def table(self, name: str) -> Mapping[str, Any]:
         return self.tables.get(name, {})
@@ -34,10 +40,6 @@ class Source:
     def first_s(self) -> float:
         return self.counts[0][0] if self.counts else 0.0
 
-    @property
-    def has_accounts(self) -> bool:
-        return bool(self.facts.get("has_accounts"))
-
     def sample_before_s(self, at_s: float) -> float:
         """Return the instant of the previous sample. It is long ago while time is advanced."""
         before = bisect_left(self.counts, at_s - 0.05, key=itemgetter(0))
@@ -45,10 +47,7 @@ class Source:
 
     def first_answer_s(self, client: int) -> float:
         """Return the instant from which a client counts: a VM that boots has lost nothing."""
-        known = self.facts.get("first_answers")
-        if known is None:
-            # The last answer before a gap is up to an interval before the sample.
-            return launch_end_s(self.counts) - 1.0
+        known = self.facts.get("first_answers", ())
         return end_of(known[client] if client < len(known) else None)
 
 

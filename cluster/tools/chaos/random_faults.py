@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
@@ -143,7 +144,7 @@ def _one(
 ) -> PlannedFault:
     """Return a random fault; its beginning is set by the caller."""
     kind = kinds[int(rng.integers(len(kinds)))]
-    lasts_s = float(np.clip(rng.lognormal(np.log(MEDIAN_S), SIGMA), LEAST_S, MOST_S))
+    lasts_s = float(np.clip(rng.lognormal(math.log(MEDIAN_S), SIGMA), LEAST_S, MOST_S))
     of_links = kind.spec.of_links
     ends = PartyRole.HOST, PartyRole.VRM_NODE, PartyRole.ARRAY_NODE
     eligible = parties.all_of(ends) if of_links else parties.targets_of(kind)

@@ -10,10 +10,9 @@ from typing import Any, Protocol
 from cluster.system.file_names import check_accessible
 from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
-from cluster.tools.console.older_events import with_takeovers
 from cluster.tools.console.older_runs import TableRun, has_tables
 from cluster.tools.console.recorded_programs import with_programs
-from fusion.base.host_names import HostNames
+from cluster.tools.console.upgrades.steps import upgrade
 from fusion.errors import InvalidInput
 
 #: Most runs that a page offers, and those that stay in memory.
@@ -32,24 +31,18 @@ class Recording(Protocol):
 
 
 def read(folder: Path) -> Recording:
-    """Return the run in ``folder``. Raises ``InvalidInput`` where there is none, or a damaged one.
+    """Return the run in ``folder``, in the current format. All readers of records call this.
 
-    Without a history file, its tables are shown: of runs of released versions, and of those that go
-    on.
+    A run without a history file, such as one that is still going on, is shown from its CSV tables.
+    Raises ``InvalidInput`` if there is no run, or it is damaged or has a newer format.
     """
     run = _as_recorded(folder)
     try:
-        document = with_takeovers(with_programs(run.document, folder))
-        run.document = _with_domain(with_health(document))
+        upgrade(run.document)
+        run.document = with_health(with_programs(run.document, folder))
     except AttributeError, LookupError, TypeError, ValueError:
         raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None
     return run
-
-
-def _with_domain(document: dict[str, Any]) -> dict[str, Any]:
-    """Add the domain that all hosts share, which the records of released versions lack."""
-    about = document["about"]
-    return {**document, "about": {**about, "domain": HostNames(about["hosts"]).shared_domain}}
 
 
 def _as_recorded(folder: Path) -> Recording:

@@ -38,16 +38,6 @@ PERIOD_S = 1.0
 TableReader = Callable[[Patch], Awaitable[None]]
 
 
-def in_turn(*readers: TableReader) -> TableReader:
-    """Return a reader that adds the tables of all ``readers`` to a patch."""
-
-    async def read(patch: Patch) -> None:
-        for reader in readers:
-            await reader(patch)
-
-    return read
-
-
 class LiveState:
     """Keeps the recent state history of a datacenter, and sends each sample to all open pages."""
 

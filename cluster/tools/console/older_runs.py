@@ -16,7 +16,7 @@ from typing import Any
 
 import numpy as np
 
-from cluster.files.tables import TextFile, all_rows
+from cluster.files.tables import all_rows, open_lines
 from cluster.files.tables.writer import original_text
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
@@ -138,6 +138,7 @@ class TableRun:
         index = self._history.index()
         numbers = enumerate(self._names)
         return {
+            "format": 1,  # so that the upgrade steps derive what the tables don't have
             "about": {
                 "datacenter": configuration.get("name") or self._folder.name,
                 "source": "not finished" if self._growing else "recorded without state history",
@@ -265,7 +266,7 @@ def _rows(path: Path, needed: tuple[str, ...], *, growing: bool) -> Iterator[Row
     The last line of a table that is ``growing`` may be half of one.
     """
     try:
-        with TextFile(path) as file:
+        with open_lines(path) as file:
             lines = (line for line in file if not growing or line.endswith("\n"))
             rows = filter(None, all_rows(lines, str(path)))
             columns = [name.strip() for name in next(rows, ())]

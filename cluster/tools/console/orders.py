@@ -17,7 +17,6 @@ from cluster.api.operations import (
     alarms,
     balancing,
     clones,
-    crashes,
     fault_tolerance,
     hosts,
     migrations,
@@ -44,7 +43,6 @@ from cluster.tools.console.documents import (
     whole,
 )
 from cluster.tools.console.page_connection import PageConnection
-from fusion.errors import FusionError
 
 Json = dict[str, Any]
 Operation = Callable[..., Awaitable[Any]]
@@ -184,14 +182,6 @@ def _rolling(operation: Operation, answer: Callable[[Any], Json] = _task) -> Con
     return ConsoleOrder(Right.MANAGE_HOSTS, send, keys, answer)
 
 
-async def _heal_host(page: Connection, host: str) -> Json:
-    """Power on a crashed host. Somebody else may have done so already."""
-    for healed in await crashes.heal_hosts(page, [host]):
-        if healed.failure:
-            raise FusionError(healed.failure)
-    return {"tasks": []}
-
-
 def _alarms(operation: Operation, *, repeatable: bool) -> ConsoleOrder:
     def send(page: PageConnection, serials: list[int]) -> Awaitable[Any]:
         return operation(page, serials, by=page.user)
@@ -247,7 +237,6 @@ ORDERS: Mapping[str, ConsoleOrder] = {
     "snapshot.restore": _snapshot(vm_snapshots.restore_snapshot, without_memory=SWITCH),
     "snapshot.delete": _snapshot(vm_snapshots.delete_snapshot),
     "host.power-on": ConsoleOrder(Right.MANAGE_HOSTS, hosts.power_on, {"host": NAME}),
-    "host.heal": ConsoleOrder(Right.MANAGE_HOSTS, _heal_host, {"host": NAME}, dict),
     "host.power-off": _emptying(hosts.power_off),
     "host.reboot": _emptying(partial(hosts.power_off, reboot=True)),
     "host.enter-maintenance": _emptying(

@@ -11,8 +11,8 @@ from cluster.programs.logs import Entry, read_log
 from cluster.programs.places import ProgramPlaces
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
-from cluster.tools.console.older_events import typed_program_event
 from cluster.tools.console.programs import kind_of_failure, shortened
+from cluster.tools.console.upgrades.events import typed_program_event
 
 #: Lines of all VMs together; of each VM, the last ones are taken.
 MOST_LINES = 20_000

@@ -44,12 +44,11 @@ from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about, 
 from cluster.telemetry.state_history.sections.section import MakeSection
 from cluster.tools.console.access import Access
 from cluster.tools.console.app import build
-from cluster.tools.console.crashes import POWER_S, CrashTable
 from cluster.tools.console.dashboards import dashboards
 from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.faults import FaultRequests
 from cluster.tools.console.listener import listener
-from cluster.tools.console.live import LiveState, in_turn
+from cluster.tools.console.live import LiveState
 from cluster.tools.console.live_parties import LiveParties
 from cluster.tools.console.party_requests import PartyRequests
 from cluster.tools.console.priority import lower_priority
@@ -62,6 +61,9 @@ from cluster.tools.fault_forecast.running import read_running
 from fusion.spec import Datacenter
 
 log = Logger(__name__)
+
+#: Wall time limit for power control to respond, since a sample is taken once a second.
+POWER_S = 0.5
 
 
 def main() -> None:
@@ -88,7 +90,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
         Recorder(connection.channel, datacenter, sections, parties, guests),
         clock.now,
-        in_turn(faults.read, CrashTable(connection, clock.now).read),
+        faults.read,
         LivePower(everybody, timeout_s=POWER_S).without_power,
         time_facts=lambda: time_facts(control.status()),
         # Grafana listens on loopback, which is not that of a visitor from elsewhere.

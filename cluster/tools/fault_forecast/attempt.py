@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Container, Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import timedelta
@@ -34,15 +34,17 @@ from cluster.tools.fault_forecast.returning_vms import HeldGuest
 from cluster.tools.fault_forecast.timing import RestartTimes
 from cluster.tools.fault_forecast.vm_changes import VmChange
 from cluster.tools.fault_forecast.vm_replay import VmReplay
+from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.evidence import Measurement, Run
+from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.health.accounts.waits import Wait
+from fusion.settings.guest_faults import GuestFault
 from fusion.spec import Datacenter, PlannedVm
 from fusion.storage.pool_spec import Condition
-from fusion.vms.guest_faults.faults import GuestFault
 
 NAME = "forecast"
 
@@ -72,6 +74,8 @@ class Effects:
     unfinished: str = ""
     #: Open waits at some instants around the beginning of the fault, from which their times count.
     wait_readings: tuple[tuple[Wait, ...], ...] = ()
+    #: Whether the fault has spread beyond the simulated clusters, so that there is no result.
+    needs_whole: bool = False
 
     def restart_times_s(self, without: Container[str]) -> RestartTimes:
         """Return when VMs run again, except those that ``without`` names."""
@@ -83,74 +87,73 @@ class Effects:
         return sum(each.runs_after_s or each.silent_s or 0.0 for each in self.vms)
 
 
+@dataclass(frozen=True, slots=True)
 class Attempt:
     """Simulates ``fault`` while earlier ``faults`` last, and earlier ``orders`` take effect.
 
     A ``settled`` datacenter cannot be sent to a new process, which launches its own.
     """
 
-    def __init__(
-        self,
-        datacenter: Datacenter,
-        faults: Sequence[ActiveFault],
-        fault: Fault,
-        orders: Sequence[EarlierOrder] = (),
-        *,
-        held: Sequence[HeldGuest] = (),
-        changes: Sequence[VmChange] = (),
-        settled: SettledDatacenter | None = None,
-    ) -> None:
-        """The ``held`` guests give no answers already."""
-        self._given = datacenter, faults, fault, orders
-        self._held = held
-        self._changes = changes
-        self._settled = settled
+    datacenter: Datacenter
+    faults: Sequence[ActiveFault]
+    fault: Fault
+    orders: Sequence[EarlierOrder] = ()
+    #: Guests that aren't responding already.
+    held: Sequence[HeldGuest] = ()
+    changes: Sequence[VmChange] = ()
+    part: EstatePart = WHOLE
+    settled: SettledDatacenter | None = None
 
-    def __reduce__(self) -> tuple[Callable[..., Attempt], tuple[object, ...]]:
-        return partial(Attempt, held=self._held, changes=self._changes), self._given
+    def __reduce__(self) -> tuple[type[Attempt], tuple[object, ...]]:
+        present = self.datacenter, self.faults, self.fault, self.orders, self.held, self.changes
+        return Attempt, (*present, self.part)
+
+    def experiment(self, began_s: float) -> Experiment:
+        """Return the faults and orders, for a run in which the present is ``began_s``."""
+        plan = partial(_planned, Parties.of(self.datacenter))
+        planned = [
+            plan(f"earlier-{number}", each.fault, began_s - _age_s(each), began_s + each.left_s)
+            for number, each in enumerate(self.faults, 1)
+        ]
+        planned.append(plan(NAME, self.fault, began_s, self._healed_s(began_s)))
+        steps = tuple(each.before(began_s) for each in self.orders)
+        name = self.datacenter.name
+        return Experiment(
+            NAME, "", name, NEVER_S, tuple(planned), orders=steps, look_s=SAMPLE_EVERY_S
+        )
 
     @contextmanager
     def prepared(self) -> Iterator[Attempt]:
         """Yield this attempt with a datacenter that has settled."""
         with self._launched() as settled:
-            yield Attempt(*self._given, held=self._held, changes=self._changes, settled=settled)
+            yield replace(self, settled=settled)
 
     def __call__(self, phase: float) -> Effects:
-        if self._settled is not None:
-            return self._simulate(phase, self._settled)
+        if self.settled is not None:
+            return self._simulate(phase, self.settled)
         with self._launched() as settled:
             return self._simulate(phase, settled)
 
     @contextmanager
     def _launched(self) -> Iterator[SettledDatacenter]:
-        present, *_ = self._given
-        datacenter = with_paused_pools(_before_replay(present, self._replay_s()))
+        datacenter = with_paused_pools(_before_replay(self.datacenter, self._replay_s()))
         experiment = Experiment(NAME, "", datacenter.name, 0.0, (), settle_s=SETTLE_S)
         # Otherwise DRS could move VMs to or from the targets before the fault begins.
-        loaded = Loaded(datacenter.name, experiment, datacenter, is_exact=True)
+        loaded = Loaded(datacenter.name, experiment, datacenter, is_exact=True, part=self.part)
         with settled_datacenter(loaded, holds_vms=True) as settled:
             yield settled
 
     def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
-        datacenter, faults, fault, orders = self._given
+        datacenter, fault = self.datacenter, self.fault
         began_s = LEAD_S + phase * datacenter.reporting_period_s + self._replay_s()
         settled.set_phase_of_drs(began_s, phase)
-        _hold_guests(settled.world, self._held, began_s)
-        is_endless = fault.has_duration and not fault.lasts_s
-        healed_s = math.inf if is_endless else began_s + fault.lasts_s
-        ends_s = [began_s + each.left_s for each in faults if math.isfinite(each.left_s)]
-        course = FaultCourse(settled.world, began_s, healed_s, max(ends_s, default=0.0))
-        storage = PoolReplay(settled.world, datacenter, course)
-        replay = VmReplay(settled.world, self._changes, course)
-        planned = [
-            _planned(f"earlier-{number}", each.fault, began_s - _age_s(each), began_s + each.left_s)
-            for number, each in enumerate(faults, 1)
-        ]
-        planned.append(_planned(NAME, fault, began_s, healed_s))
-        steps = tuple(each.before(began_s) for each in orders)
-        experiment = Experiment(
-            NAME, "", datacenter.name, NEVER_S, tuple(planned), orders=steps, look_s=SAMPLE_EVERY_S
+        _hold_guests(settled.world, self.held, began_s)
+        ends_s = [began_s + each.left_s for each in self.faults if math.isfinite(each.left_s)]
+        course = FaultCourse(
+            settled.world, began_s, self._healed_s(began_s), max(ends_s, default=0.0)
         )
+        storage = PoolReplay(settled.world, datacenter, course)
+        replay = VmReplay(settled.world, self.changes, course)
 
         def finished(samples: Sequence[Measurement]) -> bool:
             storage.follow()
@@ -159,12 +162,14 @@ class Attempt:
             return is_finished
 
         run = settled.run(
-            experiment,
+            self.experiment(began_s),
             faulted=True,
             finished=finished,
             has_epilogue=False,
             shortcuts=course.skips,
         ).run
+        if run.why_spread:
+            return Effects(phase, needs_whole=True)
         if problem := _why_failed(run, course):
             return Effects(phase, problem=problem, failed=True)
         (injected,) = (each for each in run.faults if each.name == NAME)
@@ -187,11 +192,14 @@ class Attempt:
             wait_readings=tuple(replay.readings),
         )
 
+    def _healed_s(self, began_s: float) -> float:
+        is_endless = self.fault.has_duration and not self.fault.lasts_s
+        return math.inf if is_endless else began_s + self.fault.lasts_s
+
     def _replay_s(self) -> float:
         """Return the time from the first fault, order or change that is replayed to the present."""
-        _, faults, _, orders = self._given
-        ages_s = (*(order.age_s for order in orders), *(it.age_s for it in self._changes))
-        return max((0.0, *map(_age_s, faults), *filter(math.isfinite, ages_s)))
+        ages_s = (*(order.age_s for order in self.orders), *(it.age_s for it in self.changes))
+        return max((0.0, *map(_age_s, self.faults), *filter(math.isfinite, ages_s)))
 
 
 def _hold_guests(world: SimulatedWorld, held: Sequence[HeldGuest], present_in_s: float) -> None:
@@ -233,10 +241,13 @@ def _before_replay(present: Datacenter, replay_s: float) -> Datacenter:
     return without_plans(replace(present, vms=vms, starts_at=starts_at))
 
 
-def _planned(name: str, fault: Fault, from_s: float, to_s: float) -> PlannedFault:
+def _planned(parties: Parties, name: str, fault: Fault, from_s: float, to_s: float) -> PlannedFault:
     parameters, peers = fault.parameters, None
     if isinstance(parameters, LinkFault):
-        peers, parameters = Selector(names=parameters.peers), replace(parameters, peers=())
+        # The default peers need not all be simulated.
+        if set(parameters.peers) != set(parties.all_others(fault.targets)):
+            peers = Selector(names=parameters.peers)
+        parameters = replace(parameters, peers=())
     lasts_s = min(to_s, NEVER_S) - from_s if fault.has_duration else 0.0
     targets = Selector(names=fault.targets)
     return PlannedFault(name, fault.kind, from_s, lasts_s, targets, peers, parameters)

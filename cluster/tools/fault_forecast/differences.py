@@ -7,12 +7,12 @@ from collections.abc import Collection, Iterable, Iterator
 
 from cluster.tools.fault_forecast.attempt import Effects
 from cluster.tools.fault_forecast.present import Present
-from fusion.availability.services.spec import vms_of, with_needed
 from fusion.base.names import format_names
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import expected_return_s
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
+from fusion.settings.services import vms_of, with_needed
 
 #: Waits in which no start is pending: the VM is off on purpose, or its guest is still working.
 _WITHOUT_START = (WaitCause.ORDER, WaitCause.NO_NETWORK, WaitCause.ISOLATED)

@@ -13,7 +13,6 @@ from cluster.tools.fault_forecast.present import SILENT
 from fusion.availability.guest_record.entries import OFF_HOST, DownCause
 from fusion.availability.guest_record.record import GuestRecord
 from fusion.availability.services.outages import Outage
-from fusion.availability.services.spec import vms_of, with_needed
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
@@ -29,6 +28,7 @@ from fusion.hosts.states import HostState
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
 from fusion.policy.availability.overfilled_hosts import overfilling
 from fusion.policy.availability.restart_plan import Starter, restart_plans
+from fusion.settings.services import vms_of, with_needed
 from fusion.spec import Datacenter
 from fusion.storage.pool_outages import outages_of
 from fusion.storage.pool_spec import Condition

@@ -7,7 +7,7 @@ from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from cluster.rpc.v1.services_pb2 import Service
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 
 
 def with_members(services: Sequence[ServiceSpec], vms: Collection[str]) -> tuple[ServiceSpec, ...]:

@@ -32,7 +32,7 @@ class PoolReplay:
         #: VMs that are blocked at the end of the fault, each with the datastore.
         self.blocked: dict[str, str] = {}
         self._course = course
-        self._states = {name: pool.state for name, pool in datacenter.pools.items()}
+        self._states = {name: datacenter.pools[name].state for name in world.datacenter.pools}
         self._has_states = False
         self._goes_on = False
 

@@ -32,8 +32,8 @@ from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
 from fusion.policy.availability.restart_plan import ha_restarts
+from fusion.settings.guest_faults import HANG_DETECTED_S, GuestFault
 from fusion.spec import ClusterSpec, Datacenter, PlannedVm, PresentDatacenter
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFault
 from fusion.vms.states import VmState
 
 #: States of hosts that do not report. They may have died just now.
@@ -306,8 +306,7 @@ def _array_crashes_before_boots(
     """Yield a crash for each array that boots. It ended when the array got power."""
     booted_s = reading.power.array_booted_s
     for crash in faults_of_parts(running):
-        is_of_arrays = crash.kind.spec.targets_only(PartyRole.ARRAY, PartyRole.ARRAY_NODE)
-        for name in (name for name in crash.targets if is_of_arrays and name in booted_s):
+        for name in (name for name in crash.targets if crash.is_power_cut and name in booted_s):
             fault = replace(crash, targets=(name,))
             age_s = min(_silent_for_s(name, booted_s[name], reading), _since_last_cut_s(reading))
             yield ActiveFault(fault, max(age_s, booted_s[name] + _MOMENT_S), -booted_s[name])

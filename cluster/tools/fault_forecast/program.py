@@ -6,17 +6,21 @@ the new fault. It prints the document of the forecast, or one with an ``error``.
 
 from __future__ import annotations
 
+import gc
 import json
 import pickle
 import sys
 
-from cluster.tools.fault_forecast.document import document_of
-from cluster.tools.fault_forecast.forecast import forecast
-from cluster.tools.fault_forecast.running import present_with
-from fusion.errors import FusionError
-
 
 def main() -> None:
+    gc.disable()  # searching the modules for garbage would take half as long as importing them
+    from cluster.tools.fault_forecast.document import document_of
+    from cluster.tools.fault_forecast.forecast import forecast
+    from cluster.tools.fault_forecast.running import present_with
+    from fusion.errors import FusionError
+
+    gc.freeze()
+    gc.enable()
     running, reading, active, fault = pickle.load(sys.stdin.buffer)
     try:
         document = document_of(forecast(present_with(running, reading, active), fault))

@@ -15,8 +15,8 @@ from fusion.availability.guest_record.entries import DownCause
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.guest_waits import boot_under_way_s
 from fusion.health.accounts.waits import Wait
+from fusion.settings.guest_faults import GuestFault
 from fusion.spec import Datacenter
-from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.states import VmState
 
 #: Time before the present at which a VM begins to wait, so that the VRM has declared that by then.

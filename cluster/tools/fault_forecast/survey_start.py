@@ -8,10 +8,10 @@ from cluster.tools.fault_forecast.launchable import launchable
 from cluster.tools.fault_forecast.members import with_members
 from cluster.tools.fault_forecast.pools import with_states, without_starts
 from cluster.tools.fault_forecast.present import NAMED, Present, stops_hosts
-from fusion.availability.services.spec import ServiceSpec
 from fusion.base.names import format_names
 from fusion.errors import Refused
 from fusion.health.host_vms import awaiting_hosts
+from fusion.settings.services import ServiceSpec
 from fusion.spec import Datacenter
 from fusion.storage.load_boots import launch_boots_s
 

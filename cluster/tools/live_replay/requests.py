@@ -11,7 +11,8 @@ from cluster.roles.vrm.request_log.log import AcceptedRequest
 from cluster.rpc.methods import method_of
 from cluster.rpc.v1 import balancing_pb2, common_pb2, transfers_pb2, vrm_pb2
 from cluster.simulated.runs.changes import SentRequest
-from fusion.storage.volume_id import VolumeId
+from fusion.base.volume_id import VolumeId
+from fusion.settings.guest_defaults import TIMERS
 from fusion.vms.states import vm_number
 
 _MIGRATE, _POWER = "/fusion.v1.Vrm/MigrateVm", "/fusion.v1.Vrm/PowerHost"
@@ -105,6 +106,7 @@ class Translation:
                     raise _Unknown(f"{task.entity_name} was imported with its memory")
                 creation = vrm_pb2.CreateVmRequest(spec=spec)
                 creation.spec.on_guest_fault_given = True
+                creation.spec.given_timers.extend(TIMERS)
                 yield _CREATE, creation
             case _:
                 yield entry.method, method_of(entry.method).request.FromString(entry.message)

@@ -6,7 +6,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from cluster.runtime.quiet import Skip
 from cluster.simulated.runs.manifest import INPUTS, MANIFEST, read_manifest
 from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.replay import repeat
@@ -28,8 +27,8 @@ class RecordedRun:
     repeat: Callable[[Sequence[RunObserver], Callable[[], bool]], str]
     experiment: str = ""
     experiment_from_s: float = 0.0
-    #: Whether it may skip time, or spare requests.
-    has_shortcuts: bool = False
+    #: Whether it may leave out requests that are certain to succeed.
+    omits_requests: bool = False
     #: Clusters of a large estate that the experiment did not simulate.
     left_out_clusters: tuple[str, ...] = ()
 
@@ -50,7 +49,7 @@ def read_recorded_run(folder: Path) -> RecordedRun:
             found.run,
             found.loaded.experiment.name,
             found.began_s,
-            has_shortcuts=not found.loaded.is_exact,
+            omits_requests=not found.loaded.is_exact,
             left_out_clusters=found.left_out_clusters,
         )
     manifest = read_manifest(folder)
@@ -59,12 +58,10 @@ def read_recorded_run(folder: Path) -> RecordedRun:
         return repeat(manifest, observers=observers, interrupted=interrupted).outcome.digest
 
     inputs = [it for it in sorted((folder / INPUTS).rglob("*")) if "__pycache__" not in it.parts]
-    has_skips = any(isinstance(change, Skip) for change in manifest.request.changes)
     return RecordedRun(
         replace(manifest.request, for_s=manifest.simulated_s),
         manifest.digest,
         manifest.origin,
         [folder / MANIFEST, *filter(Path.is_file, inputs)],
         run,
-        has_shortcuts=manifest.request.skips_quiet or has_skips,
     )

@@ -50,6 +50,7 @@ class Scraper:
         self._batch: list[Scrape] = []
         #: The skip whose scrapes are still to be filled in.
         self._skipped: SkippedScrapes | None = None
+        self._next_within = 0  # number of the first scrape that it has no sample for
         #: Processes at the last check of the targets.
         self._population: object = None
         self._last_rows = np.empty(0, np.int64)  # of the last scrape that was sent
@@ -100,6 +101,7 @@ class Scraper:
             for site in self._sites:
                 site.publish(ahead_s=skip.lasting_s)
             self._skipped = SkippedScrapes(self._scrape_all(world.loop.now_s))
+            self._next_within = self.scrapes
         self._skipped.until_s = skip.at_s + skip.lasting_s
 
     def _follow_skip(self, skipped: SkippedScrapes, world: SimulatedWorld) -> None:
@@ -110,8 +112,11 @@ class Scraper:
         # A run may end sooner after a skip. Its observers then scrape it a last time at its end.
         published_s = min(skipped.until_s + passing_s, self._ends_s)
         if now_s < skipped.until_s - _TOLERANCE_S:
-            if self._due_instants_s(now_s):
+            if self._grid.instant_s(self._next_within) <= now_s + _TOLERANCE_S:
+                for site in self._sites:
+                    site.publish()
                 skipped.within.append(self._scrape_all(now_s))
+                self._next_within += len(self._due_instants_s(now_s, self._next_within))
         elif now_s >= published_s - _TOLERANCE_S:
             self._skipped = None
             if instants_s := self._due_instants_s(now_s):
@@ -120,9 +125,9 @@ class Scraper:
                 after = self._scrape_all(now_s)
                 self._add(skipped.fill(instants_s, after, np.array(self._courses)))
 
-    def _due_instants_s(self, now_s: float) -> list[float]:
-        """Return the instants up to ``now_s`` whose scrapes are missing."""
-        coming_s = map(self._grid.instant_s, range(self.scrapes, self._grid.count))
+    def _due_instants_s(self, now_s: float, first: int = 0) -> list[float]:
+        """Return the instants up to ``now_s`` whose scrapes are missing, from number ``first``."""
+        coming_s = map(self._grid.instant_s, range(first or self.scrapes, self._grid.count))
         return list(takewhile(lambda at_s: at_s <= now_s + _TOLERANCE_S, coming_s))
 
     def _add(self, scrapes: Sequence[Scrape]) -> None:

@@ -1,7 +1,7 @@
 """Scrapes in skipped time, filled in from real ones before it, within it and after it.
 
-States stay as they are in quiet time, and counters and ages grow evenly. Only hosts can be read in
-the middle of a skip, where they sample their loads.
+States stay as they are in quiet time, and counters and ages grow evenly. Only loads and their
+alarms can be read in the middle of a skip.
 """
 
 from __future__ import annotations
@@ -16,12 +16,11 @@ from fusion.arrays import Floats, Ints
 #: Endings of the names of series that may grow with time.
 _GROWING = ("_total", "_count", "_sum", "_bucket", "_seconds", "_ratio", "_bytes")
 
-#: Beginnings of the names of counters of messages and disk operations, which a skip leaves out.
-_UNCOUNTED = (
-    *("fusion_agent_", "fusion_port_", "fusion_node_gate_wait"),
-    *("fusion_array_operations", "fusion_array_service_seconds", "fusion_array_wait_seconds"),
-    *("fusion_vrm_reports", "fusion_vrm_heartbeat_lateness_seconds", "fusion_vrm_balancing_plans"),
-)
+#: Beginnings of the names of an agent's counters of messages, which a skip adds all at once.
+_OF_MESSAGES = ("fusion_agent_", "fusion_port_")
+
+#: Beginnings of the names of the VRM's series that load alarms change.
+_OF_ALARMS = ("fusion_vrm_alarm", "fusion_vrm_events_")
 
 
 class Course(IntEnum):
@@ -30,14 +29,15 @@ class Course(IntEnum):
     CONSTANT = 0
     EVEN = 1  # from its value before to its value after
     SAMPLED = 2  # it follows the loads of a host
-    MISSING = 3  # a constant counter would claim that nothing had happened
+    STEPPED = 3  # it has the value of the next real scrape, as without the skip
 
 
 def course_of(name: str, role: str) -> Course:
     """Return the course of the series ``name`` of a target with ``role``."""
-    if name.startswith(_UNCOUNTED):
-        return Course.MISSING
-    if role == "agent" and name.endswith(("_total", "_mhz", "_watts", "_ratio", "_iops", "_cores")):
+    if name.startswith(_OF_ALARMS):
+        return Course.STEPPED
+    has_loads = name.endswith(("_total", "_mhz", "_watts", "_ratio", "_iops", "_cores"))
+    if role == "agent" and has_loads and not name.startswith(_OF_MESSAGES):
         return Course.SAMPLED
     return Course.EVEN if name.endswith(_GROWING) else Course.CONSTANT
 
@@ -63,7 +63,7 @@ class SkippedScrapes:
     def fill(self, instants_s: list[float], after: Scrape, courses: Ints) -> list[Scrape]:
         """Return a scrape for each of ``instants_s``. ``courses`` has that of each series."""
         before = self._before
-        rows = before.rows[courses[before.rows] != Course.MISSING]
+        rows = before.rows[courses[before.rows] != Course.STEPPED]
         known = (before, *self.within, after)
         known_s = np.array([scrape.at_s for scrape in known])
         table = np.array([_values_of(rows, scrape, len(courses)) for scrape in known])
@@ -78,7 +78,10 @@ class SkippedScrapes:
             later = int(np.clip(np.searchsorted(known_s, at_s), 1, len(known) - 1))
             around = slice(later - 1, later + 1)
             sampled = _between(at_s, known_s[around], *table[around])
-            found.append(Scrape(at_s, rows, np.where(is_sampled, sampled, evenly)))
+            _, held_rows, held = known[later]
+            is_stepped = courses[held_rows] == Course.STEPPED
+            values = np.append(np.where(is_sampled, sampled, evenly), held[is_stepped])
+            found.append(Scrape(at_s, np.append(rows, held_rows[is_stepped]), values))
         return found
 
 

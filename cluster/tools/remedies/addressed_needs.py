@@ -11,9 +11,9 @@ from dataclasses import replace
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.remedies.spreading import breaks
 from cluster.tools.remedies.weaknesses import asked_by, decisive_vms, failed_accounts
-from fusion.availability.services.spec import ServiceGroup, ServiceSpec, format_group, in_order
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
 from fusion.chaos.experiment.spec import Experiment
+from fusion.settings.services import ServiceGroup, ServiceSpec, format_group, in_order
 from fusion.spec import Datacenter
 
 

@@ -15,13 +15,13 @@ from cluster.tools.remedies.sorts import Sort
 from cluster.tools.remedies.table import EDITS_BY_FIGURE, REMEDIES, remedy_for
 from cluster.tools.remedies.weaknesses import weaknesses_of
 from cluster.tools.remedies.written_file import WrittenDatacenter
-from fusion.availability.platforms import has_setting
 from fusion.chaos.experiment.copy_ages import more_frequent_copies
 from fusion.chaos.experiment.evidence import Evidence
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.faults.kinds import Extent, PartyRole
 from fusion.errors import FusionError
+from fusion.settings.platforms import has_setting
 from fusion.spec import Datacenter
 
 #: Limit of the edits that are tested, since each takes at least one further run.

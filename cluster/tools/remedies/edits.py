@@ -17,13 +17,13 @@ from typing import NamedTuple
 from cluster.files.datacenter.schema.storage_schema import DEFAULT_VOLUME_BYTES
 from cluster.tools.remedies.changes import FileChange
 from cluster.tools.remedies.written_file import WrittenDatacenter
-from fusion.availability.services.spec import ServiceGroup
 from fusion.base.names import some_of
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
 from fusion.policy.rules import matches
+from fusion.settings.balancing import Rule, RuleKind, Strength
+from fusion.settings.services import ServiceGroup
 from fusion.spec import ClusterSpec, Datacenter, VmSpec
 
 #: Share of the allowed time that a shorter delay takes, so that other seeds pass too.

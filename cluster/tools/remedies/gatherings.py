@@ -9,9 +9,9 @@ from cluster.tools.remedies.failed_parts import FailedParts
 from cluster.tools.remedies.fault_reach import FaultReach
 from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.remedies.spreading import Spread, breaks, has_spare_vm
-from fusion.availability.services.spec import ServiceGroup
 from fusion.chaos.experiment.evidence import ObservedFault, Run
 from fusion.health.accounts.causes import WaitCause
+from fusion.settings.services import ServiceGroup
 from fusion.spec import Datacenter
 
 #: Waits that are shorter if fewer VMs of a group have to restart.

@@ -18,7 +18,7 @@ from fusion.base.reasons import ObstacleKind
 from fusion.chaos.experiment.evidence import OperatorRequest
 from fusion.chaos.experiment.order_times import blocked_orders
 from fusion.chaos.experiment.spec import ROLL_HOSTS
-from fusion.policy.cpu_models import has_all_of
+from fusion.hosts.cpu_models import has_all_of
 from fusion.policy.rules import matches
 from fusion.spec import ClusterSpec, Datacenter
 

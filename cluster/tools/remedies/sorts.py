@@ -11,10 +11,10 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.guest_waits import STUN_KEY
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restart_plan import ha_restarts, vms_with_ha
+from fusion.settings.guest_faults import HANG_DETECTED_S, GuestFaultResponse
 from fusion.spec import ClusterSpec, Datacenter, IsolationResponse, StorageFault, VmSpec
 from fusion.storage.local_copies import Replicas
 from fusion.vms.boot_needs import all_needed, boot_cycles, format_cycle
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
 
 class Sort(StrEnum):

@@ -6,7 +6,7 @@ import math
 from collections.abc import Collection, Set
 from dataclasses import dataclass
 
-from fusion.availability.services.spec import GroupKind, ServiceGroup
+from fusion.settings.services import GroupKind, ServiceGroup
 from fusion.spec import Datacenter
 
 _ORDINALS = {2: "second", 3: "third", 4: "fourth", 5: "fifth"}

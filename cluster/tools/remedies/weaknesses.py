@@ -15,7 +15,6 @@ from cluster.tools.remedies.shortfalls import failed_findings
 from cluster.tools.remedies.sorts import Reason, Sort, reason_of
 from cluster.tools.remedies.spreading import breaks, has_spare_vm, more_members
 from fusion.availability.guest_record.entries import OFF_HOST
-from fusion.availability.services.spec import ServiceGroup, groups_of
 from fusion.chaos.experiment.cold_starts import array_returns_s
 from fusion.chaos.experiment.deciding import account_for, counted_accounts
 from fusion.chaos.experiment.downtime_figure import figure_of
@@ -30,6 +29,7 @@ from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Ph
 from fusion.health.accounts.steps import time_of
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import CauseRow, cause_rows
+from fusion.settings.services import ServiceGroup, groups_of
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import needs_in, vms_of_need
 

@@ -9,7 +9,7 @@ from typing import Any
 from cluster.tools.survey.result import Effect, ServiceYear, Surveyed, SurveyResult, WeakSpot
 from cluster.tools.survey.yearly.causes import by_service
 from cluster.tools.survey.yearly.year import Difference, difference
-from fusion.availability.services.spec import Dependencies
+from fusion.settings.services import Dependencies
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,14 +12,14 @@ from typing import Any
 import yaml
 
 from cluster.files.datacenter.loader import has_groups
-from cluster.files.output_files import write_text
+from cluster.files.output_files import write_output
 from cluster.system.file_names import written_from
 from cluster.tools.chaos.file.writing import fault_entry, service_entry
 from cluster.tools.survey.result import loses_anything
 from cluster.tools.survey.simulation.trials import SETTLE_S
 from cluster.tools.survey.survey import Finding
 from fusion.availability.services.clients import EVERY_S
-from fusion.availability.services.spec import Dependencies, ServiceSpec, vms_of
+from fusion.settings.services import Dependencies, ServiceSpec, vms_of
 from fusion.spec import SERVICE_PORT, Datacenter
 
 
@@ -89,13 +89,17 @@ def write(
     folder.mkdir(parents=True, exist_ok=True)
     for number, finding in enumerate(findings, 1):
         text = experiment_file(number, origin, finding, folder)
-        write_text(folder / f"finding-{number}.yaml", text)
+        write_output(folder / finding_name(number), text)
     write_document(folder, document)
+
+
+def finding_name(number: int) -> str:
+    return f"finding-{number}.yaml"
 
 
 def write_document(folder: Path, document: Mapping[str, Any]) -> None:
     text = json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False)
-    write_text(folder / "survey.json", text + "\n")
+    write_output(folder / "survey.json", text + "\n")
 
 
 def experiment_file(number: int, origin: Origin, finding: Finding, folder: Path) -> str:

@@ -46,10 +46,10 @@ from cluster.tools.survey.yearly.omissions import (
 from cluster.tools.survey.yearly.verification import Verification
 from cluster.tools.survey.yearly.year import Year, high_with_s, year_of
 from fusion.availability.services.outages import OutagePeriod
-from fusion.availability.services.spec import ServiceSpec
 from fusion.health.accounts.documents import account_to_json
 from fusion.health.vm_fates.fates import VmFate
 from fusion.policy.availability.lost_votes import more_votes
+from fusion.settings.services import ServiceSpec
 from fusion.spec import Datacenter
 
 #: Periods without answers that follow each other this soon are joined.

@@ -418,10 +418,6 @@ class Survey:
         if self._planned is not None and not self.pairs_planned:
             self._try_planned(self._planned, _start_no_trials)
 
-    def planned_pairs(self) -> list[Case]:
-        """Return the pairs that follow from the single failures so far, in their order."""
-        return self._by_bound(self._pairs(never_interrupted))
-
     @cached_property
     def _deaths(self) -> list[Failure]:
         return [each for each in self.failures if each.deadly]

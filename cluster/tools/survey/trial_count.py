@@ -12,9 +12,9 @@ from cluster.tools.survey.analysis.services import services_of
 from fusion.cells.size import is_large
 from fusion.cells.split import cells_of, joined_by
 from fusion.hosts.chassis import with_own_links
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
 from fusion.units import format_count
-from fusion.unknowns.spec import UnknownKind
 
 #: Most trials of a quick survey that need no advice.
 FEW_TRIALS = 10

@@ -12,10 +12,10 @@ import math
 from dataclasses import dataclass
 
 from fusion.hosts.memory.ram import GuestRam
-from fusion.hosts.memory.spec import GuestMemory
 from fusion.migration.page_cost import cost_of
-from fusion.migration.settings import Compression
 from fusion.migration.wire import DEVICE_STATE_BYTES, Path
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.migration import Compression
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,14 +6,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
+from fusion.settings.balancing import Rule, RuleKind, Strength
+from fusion.settings.services import GroupKind, ServiceGroup
 from fusion.spec import ClusterSpec, Datacenter, PlannedVm, VolumeSpec
 
 #: Time after which a member that has written nothing else writes a sign of life.
 SIGN_S = 1.0
 
-DEFAULT_TAKEOVER_S = 5.0
+#: Takeover time with the demo timers.
+DEMO_TAKEOVER_S = 5.0
 
 #: Time for which a member leaves a new volume to each one before it.
 HEAD_START_S = 2.0
@@ -39,7 +40,7 @@ class GuestClusterSpec:
     vms: tuple[str, ...]
     volume: VolumeSpec
     mode: Mode = Mode.FAILOVER
-    takeover_s: float = DEFAULT_TAKEOVER_S
+    takeover_s: float = DEMO_TAKEOVER_S
     head_start_s: float = HEAD_START_S
 
     @property
@@ -83,7 +84,6 @@ def with_guest_clusters(datacenter: Datacenter, added: Sequence[GuestClusterSpec
         guest_clusters=tuple(added),
         clusters=tuple(map(with_rules, datacenter.clusters)),
         vms=tuple(_reserving(vm) if vm.spec.name in members else vm for vm in datacenter.vms),
-        services=tuple(_with_takeovers(service, added) for service in datacenter.services),
     )
 
 
@@ -95,23 +95,6 @@ def without_guest_clusters(datacenter: Datacenter) -> Datacenter:
         for cluster in datacenter.clusters
     )
     return replace(datacenter, guest_clusters=(), clusters=tuple(clusters))
-
-
-def _with_takeovers(service: ServiceSpec, clusters: Sequence[GuestClusterSpec]) -> ServiceSpec:
-    """Give each primary without a takeover that of its guest cluster.
-
-    A passive member answers the clients that measure services, so it would lead at once.
-    """
-
-    def with_takeover(group: ServiceGroup) -> ServiceGroup:
-        for cluster in clusters:
-            if not group.takeover_s and cluster.chooses_leader(group):
-                return replace(group, takeover_s=cluster.silence_s)
-        return group
-
-    needs = tuple(map(with_takeover, service.needs))
-    wants = tuple(map(with_takeover, service.wants))
-    return replace(service, needs=needs, wants=wants)
 
 
 def _reserving(vm: PlannedVm) -> PlannedVm:

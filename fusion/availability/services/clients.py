@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Protocol
 
 from fusion.availability.services.client_names import MARK
-from fusion.availability.services.spec import ServiceSpec
+from fusion.settings.services import ServiceSpec
 from fusion.spec import SERVICE_PORT, ClientSpec, Datacenter, Durability, PlannedVm
 
 #: Interval and time limit of their requests. A measured outage is longer by up to both.

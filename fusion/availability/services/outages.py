@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from fusion.availability.services.silences import Silences
-from fusion.availability.services.spec import ServiceSpec
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.tracker import ServiceTracker
+from fusion.settings.services import ServiceSpec
 
 
 @dataclass(frozen=True, slots=True)

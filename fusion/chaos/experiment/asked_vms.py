@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from fnmatch import fnmatchcase
 
-from fusion.availability.services.spec import Dependencies
 from fusion.chaos.experiment.downtime_figure import figure_of
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.spec import Condition
+from fusion.settings.services import Dependencies
 from fusion.spec import Datacenter
 
 

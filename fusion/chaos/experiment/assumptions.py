@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from fusion.availability.assumed_values import GUESSES, assumed_values
+from fusion.availability.assumed_values import GUESSES, assumed_takeovers, assumed_values
 from fusion.chaos.experiment.evidence import Finding, Judgement, Run, Verdict
 from fusion.chaos.experiment.figures import FIGURES, Downtime
 from fusion.chaos.experiment.formatting import FigureKey
@@ -45,6 +45,7 @@ class _AssumedValues:
     def __init__(self, site: Datacenter, run: Run) -> None:
         self.site = site
         self._by_key = {key: assumed_values(site, key) for key in GUESSES}
+        self._takeovers = list(assumed_takeovers(site))
         self._cluster_of = {vm.spec.name: vm.spec.cluster for vm in site.vms}
         boots_s = self._by_key["hosts.boot"]
         self._returns = [
@@ -80,6 +81,9 @@ class _AssumedValues:
     def value_for(self, wait: Wait) -> float | None:
         if wait.cause is WaitCause.QUEUE and wait.other_key:
             return None
+        if wait.cause is WaitCause.TAKEOVER:  # a VM can be in groups with different times
+            own_s = (takeover_s for vm, takeover_s in self._takeovers if vm == wait.subject)
+            return next((it for it in own_s if math.isclose(wait.from_s + it, wait.due_s)), None)
         values = self._by_key.get(wait.cause.spec.key, {})
         owner = self._cluster_of.get(wait.vm, "") if wait.cause is WaitCause.QUEUE else wait.subject
         return values.get(owner, values.get(""))

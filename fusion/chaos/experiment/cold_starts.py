@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Iterator, Sequence, Set
 
 from fusion.availability.assumed_values import (
-    ARRAY_BOOT_KEY,
     LONGEST_RESTART_TIMEOUT_S,
     SHORTEST_RESTART_TIMEOUT_S,
 )
@@ -28,8 +27,7 @@ from fusion.policy.availability.restart_plan import RESTART_TIMEOUT_KEY, restart
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter, VmSpec
 from fusion.storage.load_boots import reads_to_boot
 
-#: Longest plausible boot of an array, takeover by its other node, and delay by a boot storm.
-_LONGEST_ARRAY_BOOT_S = 1800.0
+#: Longest plausible takeover by the other node of an array, and delay by a boot storm.
 _LONGEST_TAKEOVER_S = 180.0
 _LONGEST_STORM_S = 600.0
 
@@ -46,8 +44,6 @@ def best_cases(question: Question) -> Iterator[str]:
     vms, run, site = question.specs, question.run, question.site
     used = {volume.array for vm in vms for volume in site.volumes_of(vm)}
     arrays = [array for array in site.arrays if array.name in used and not array.on_hosts]
-    if question.could_fail_after(_LONGEST_ARRAY_BOOT_S):
-        yield from _instant_boots(arrays, run, site)
     if question.could_fail_after(_LONGEST_TAKEOVER_S):
         yield from _quick_takeovers(arrays, run)
     if question.could_fail_after(_LONGEST_STORM_S):
@@ -90,19 +86,7 @@ def array_returns_s(name: str, run: Run, site: Datacenter) -> float:
     faults = [fault for fault in run.faults if array and _affects(fault, array, site)]
     if array is None or not faults or any(fault.to_the_end for fault in faults):
         return math.inf
-    return max(fault.ended_s + (array.boot_s if _stops(fault) else 0.0) for fault in faults)
-
-
-def _instant_boots(arrays: Sequence[ArraySpec], run: Run, site: Datacenter) -> Iterator[str]:
-    for array in arrays:
-        ended = (fault for fault in run.faults if not fault.to_the_end and _stops(fault))
-        crashes = [fault for fault in ended if _affects(fault, array, site)]
-        nodes = {target for fault in crashes for target in fault.targets}
-        # A pair answers while one of its nodes boots.
-        was_down = site.name in nodes or (nodes >= set(array.nodes) and bool(crashes))
-        is_assumed = not (array.boot_s or _is_written(ARRAY_BOOT_KEY, array.name, site))
-        if was_down and is_assumed:
-            yield f"array {array.name} boots in 0s; a real one takes minutes ({ARRAY_BOOT_KEY})"
+    return max(fault.ended_s + _boot_after_s(array, fault) for fault in faults)
 
 
 def _quick_takeovers(arrays: Sequence[ArraySpec], run: Run) -> Iterator[str]:
@@ -182,9 +166,10 @@ def _boots(run: Run) -> list[Wait]:
     ]
 
 
-def _stops(fault: ObservedFault) -> bool:
+def _boot_after_s(array: ArraySpec, fault: ObservedFault) -> float:
     spec = spec_of(fault.kind)
-    return spec.kills_server or spec.extent is Extent.SITE
+    is_power_cut = spec.extent is Extent.SITE
+    return array.boot_after_s(is_power_cut=is_power_cut) if is_power_cut or spec.kills_server else 0
 
 
 def _affects(fault: ObservedFault, array: ArraySpec, site: Datacenter) -> bool:

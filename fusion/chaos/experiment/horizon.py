@@ -13,6 +13,7 @@ from fnmatch import fnmatchcase
 
 from fusion.availability.alarms import ALARMS
 from fusion.availability.services.clients import frequent
+from fusion.availability.services.probed import with_probes
 from fusion.chaos.experiment.downtime_figure import is_of_vms
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.missing_requests import is_of_requests
@@ -20,9 +21,8 @@ from fusion.chaos.experiment.spec import Condition, Experiment
 from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability import failover_times
 from fusion.policy.availability.restart_plan import Stop, restart_plans
-from fusion.programs.measured import with_probes
+from fusion.settings.guest_faults import HANG_DETECTED_S
 from fusion.spec import Datacenter, Durability
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 
 
 def horizon_s(experiment: Experiment, datacenter: Datacenter) -> float:

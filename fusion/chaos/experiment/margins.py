@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from fusion.availability.services.spec import groups_of
 from fusion.chaos.experiment.deciding import account_for, counted_accounts
 from fusion.chaos.experiment.evidence import Finding, Judgement, Run
 from fusion.chaos.experiment.figures import FIGURES, Downtime
 from fusion.chaos.experiment.hypotheses import AT_END, failing_period
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.settings.services import groups_of
 from fusion.spec import Datacenter
 
 

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable
 from fnmatch import fnmatchcase
 
 from fusion.availability.alarms import is_alarm
-from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, RUNNING, Finding, OrderOutcome, Run
 from fusion.chaos.experiment.figures import FIGURES, Downtime
@@ -20,6 +19,7 @@ from fusion.chaos.experiment.shortage_causes import explain_shortages, poor_link
 from fusion.chaos.experiment.spec import Condition, Hypothesis
 from fusion.health.accounts.words import MOST_NAMES, format_span
 from fusion.hosts.states import HostState
+from fusion.settings.services import format_group
 from fusion.storage.data_copies import COPYING
 
 

@@ -12,13 +12,13 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 import numpy as np
 
 from fusion.arrays import Bools, Floats
-from fusion.availability.services.spec import GroupKind, ServiceGroup
 from fusion.base.names import some_of
 from fusion.base.periods import Period, within
 from fusion.base.seeds import derive
 from fusion.chaos.experiment.evidence import Evidence, Run
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.faults.parameters import ExtraLoad
+from fusion.settings.services import GroupKind, ServiceGroup
 from fusion.spec import Datacenter, PlannedVm
 from fusion.units import format_mhz, format_percent
 from fusion.vms.guest.workload import WorkloadBank

@@ -13,12 +13,12 @@ from fusion.chaos.faults.scope import FaultReach, scope_of_faults
 from fusion.health.accounts.causes import WaitCause
 from fusion.hosts.states import HostState
 from fusion.policy.launch import place_launch
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
 from fusion.storage.data_copies import COPYING
 from fusion.unknowns.questions import unknowns_of_failures
 from fusion.unknowns.scope import Scope, clusters_of, clusters_of_vms, unknowns_in
 from fusion.unknowns.sentences import unknown_sentences
-from fusion.unknowns.spec import UnknownKind
 
 #: Kinds that describe what the run has used, and not a variant that it has left out.
 _ASSUMED = (UnknownKind.MEASURED_DOM0,)

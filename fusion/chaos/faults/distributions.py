@@ -67,11 +67,8 @@ class LogNormal:
     sigma: float
 
     def draw(self, rng: np.random.Generator) -> float:
-        import numpy as np  # commands that only read a file start without it
-
-        # The exponential of NumPy's scalar overflows to infinity: such a fault never ends.
-        with np.errstate(over="ignore"):
-            return float(self.median_s * np.exp(self.sigma * rng.standard_normal()))
+        # It can overflow to infinity: such a fault never ends.
+        return self.median_s * float(rng.lognormal(0.0, self.sigma))
 
 
 Duration = Fixed | Uniform | Exponential | Weibull | LogNormal

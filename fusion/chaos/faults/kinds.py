@@ -45,7 +45,6 @@ from fusion.chaos.faults.parameters import (
     WrongVlan,
     keys_of,
 )
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 
 
 class PartyRole(StrEnum):
@@ -160,9 +159,6 @@ class FaultSpec:
     outlasts_stops: bool = False
     #: Whether VMs stop running: those on its targets, or the targets themselves.
     stops_vms: bool = False
-    #: Time that a host needs to detect the fault of a guest; 0 if it does so at once, and for
-    #: faults of other parties.
-    guest_detection_s: float = 0.0
     #: Whether it changes only the model of a VM. A user's real program in that VM does not notice
     #: it.
     model_only: bool = False
@@ -538,8 +534,8 @@ class FaultKind(StrEnum):
                 state="crashed",
             ),
             effect="a VM's guest crashes",
-            details="The host reboots the guest, which takes the VM's `boot` time, unless "
-            "`on_guest_fault` sets another response.",
+            details="`on_guest_fault` decides whether the guest stays down, as it does on real "
+            "platforms, or is rebooted.",
             targets=(PartyRole.VM,),
             has_duration=False,
             stops_vms=True,
@@ -842,7 +838,6 @@ class FaultKind(StrEnum):
         "guest_hang",
         FaultSpec(
             mode=FailureMode.HANG,
-            guest_detection_s=HANG_DETECTED_S,
             mechanism=FaultMechanism.GUEST,
             words=ConsoleWords(
                 choice="Hangs",

@@ -13,7 +13,7 @@ from fusion.chaos.faults.schedule import Fault, Schedule, in_order
 from fusion.errors import InvalidInput
 
 #: Fields of a fault that are written only if they are true.
-_FLAGS = ("to_the_end", "is_timed")
+_FLAGS = ("to_the_end", "is_timed", "is_power_cut")
 
 
 def to_records(schedule: Schedule) -> list[dict[str, Any]]:

@@ -25,6 +25,7 @@ class Fault:
     parameters: Parameters = None
     to_the_end: bool = False
     is_timed: bool = False  # only for kinds that ``can_be_timed``
+    is_power_cut: bool = False  # only for crashes of arrays that are part of the loss of a site
 
     @property
     def has_duration(self) -> bool:
@@ -34,6 +35,13 @@ class Fault:
     @property
     def ends_s(self) -> float:
         return self.at_s + self.lasts_s
+
+    def is_lasting_crash_of(self, host: str) -> bool:
+        """Return whether it crashes only ``host``, for no set time, as ``host crash`` does.
+
+        Such a fault also ends when an operator powers that host on or off, or removes it.
+        """
+        return self.kind is FaultKind.HOST_CRASH and self.targets == (host,) and not self.lasts_s
 
     def acts_at(self, now_s: float) -> bool:
         """Return whether it acts at an instant: a flapping one only does while it is down."""

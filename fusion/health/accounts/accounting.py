@@ -110,7 +110,8 @@ def _take_steps(
 
 
 def _phase(stretch: Stretch, lost_s: float, silent: tuple[str, ...], facts: Facts) -> Phase:
-    waited_until_s = min(stretch.wait.to_s, facts.now_s)
+    # A wait can outlast its timer until the end is noticed, such as that for the boot of an array.
+    waited_until_s = min(stretch.wait.to_s, stretch.wait.due_s, facts.now_s)
     return Phase(
         wait=stretch.wait,
         from_s=stretch.from_s,

@@ -36,6 +36,8 @@ class Facts:
     #: The parts of ``downtimes`` in which users could not reach a working guest.
     cuts: Mapping[str, Periods] = field(default_factory=dict)
     faults: Sequence[InjectedFault] = ()
+    #: Periods in which a process of the emulator was late, on several machines.
+    lags: Sequence[tuple[float, float]] = ()
 
     @property
     def slack_s(self) -> float:

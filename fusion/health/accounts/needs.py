@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
-from fusion.availability.services.spec import ServiceGroup
 from fusion.availability.services.states import ServiceState
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.facts import Facts
@@ -17,6 +16,7 @@ from fusion.health.accounts.silences import Silences
 from fusion.health.accounts.timeline import Stretch
 from fusion.health.accounts.vm_waits import Explanation, Silence
 from fusion.health.accounts.waits import Wait
+from fusion.settings.services import ServiceGroup
 
 #: A VM that answers within this time of the end of an outage has ended it.
 _SAME_S = 0.1

@@ -28,7 +28,7 @@ from fusion.policy.availability.restart_plan import (
     guest_boot,
     restart_plan,
 )
-from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.settings.guest_faults import GuestFaultResponse
 
 #: Waits after which the guest of a lost host is not restarted by HA.
 _IN_PLACE_OF_RESTARTS = (
@@ -44,6 +44,8 @@ _FOR_OPERATOR = (WaitCause.ORDER, WaitCause.MISSED_NEEDS, WaitCause.DISK_TIMEOUT
 
 #: Waits of the VRM that explain only the time in which the guest worked.
 _WITH_WORKING_GUEST = (WaitCause.ISOLATED, WaitCause.NO_NETWORK)
+
+_LAG = "an overloaded machine of the emulator could be the cause"
 
 
 class Silence(NamedTuple):
@@ -129,7 +131,24 @@ class VmWaits:
         if facts.faults:
             awaited = tuple(map(self._network_faults.with_cut_after_boot, awaited))
         smooth = without_slivers(stretches, facts.slack_s, facts.datacenter.renewal_s)
-        return Explanation(smooth, awaited)
+        return Explanation(self._with_lag(silence, smooth), awaited)
+
+    def _with_lag(self, silence: Silence, stretches: list[Stretch]) -> list[Stretch]:
+        """Mark the beginning of a silence if no fault explains it, and a late process could.
+
+        Any delay can make a request fail, but only a long one looks like a failure to the VRM.
+        """
+        facts = self._facts
+        if not (facts.lags and stretches) or any(map(silence.overlaps, facts.faults)):
+            return stretches
+        first, *later = stretches
+        is_unexplained = first.wait.cause is WaitCause.NO_ANSWER
+        least_s = 0.0 if is_unexplained else facts.datacenter.heartbeat_interval_s
+        early_s, late_s = silence.from_s - facts.slack_s, silence.from_s + facts.slack_s
+        near = ((from_s, to_s) for from_s, to_s in facts.lags if from_s < late_s and to_s > early_s)
+        if not any(to_s - from_s > least_s for from_s, to_s in near):
+            return stretches
+        return [first._replace(wait=replace(first.wait, detail=_LAG)), *later]
 
     @cached_property
     def _network_faults(self) -> NetworkFaults:

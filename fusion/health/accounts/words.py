@@ -6,11 +6,11 @@ import math
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
 from fusion.health.accounts.causes import SHUTDOWN_KEY, Ending, WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
+from fusion.settings.services import format_group
 from fusion.units import format_duration
 
 NO_TIMER = "won't recover automatically; it needs a repair or an operator"

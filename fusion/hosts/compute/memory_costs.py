@@ -19,7 +19,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from fusion.arrays import Floats, Ints, some
-from fusion.fleet.vm_table import VmTable
+from fusion.hosts.vm_table import VmTable
 from fusion.spec import HostSpec
 
 

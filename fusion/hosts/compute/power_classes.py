@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from fusion.policy.cpu_models import plain
+from fusion.hosts.cpu_models import plain
 from fusion.units import GIB
 
 

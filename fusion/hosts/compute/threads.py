@@ -14,7 +14,7 @@ from __future__ import annotations
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, same, sums
-from fusion.hosts.compute.spec import BOTH_THREADS, thread_speed
+from fusion.settings.scheduler import BOTH_THREADS, thread_speed
 
 #: Most steps in which the speed is corrected for vCPUs that it keeps busy all the time.
 MOST_STEPS = 8

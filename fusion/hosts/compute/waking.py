@@ -9,7 +9,8 @@ from __future__ import annotations
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, sums
-from fusion.hosts.compute.spec import LEAST_RUN_S
+from fusion.base.repeatable import power
+from fusion.settings.scheduler import LEAST_RUN_S
 
 
 def wakes_s(
@@ -47,5 +48,4 @@ def all_busy(load: Floats, cpus: Floats) -> Floats:
 
     An approximation of Erlang's formula for random demand (Sakasegawa 1977).
     """
-    chance: Floats = np.minimum(load, 1.0) ** (np.sqrt(2.0 * (cpus + 1.0)) - 1.0)
-    return chance
+    return power(np.minimum(load, 1.0), np.sqrt(2.0 * (cpus + 1.0)) - 1.0)

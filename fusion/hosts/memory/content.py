@@ -15,7 +15,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from fusion.hosts.memory import tiles
-from fusion.hosts.memory.spec import PAGE_BYTES, Content
+from fusion.settings.guest_memory import PAGE_BYTES, Content
 
 Words = NDArray[np.uint64]
 

@@ -12,8 +12,9 @@ from functools import lru_cache
 import numpy as np
 
 from fusion.arrays import Bools, Codes, Floats, Ints
+from fusion.base.repeatable import expm1
 from fusion.errors import InvalidInput
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix
 from fusion.units import format_size
 
 #: Approximate number of groups of a memory, and the least number per write set, so that its
@@ -39,7 +40,7 @@ class MemoryLayout:
         with repetitions. See ``WriteSet``.
         """
         passes = writes / np.maximum(self.set_pages, 1.0)
-        return np.where(self.sequential, np.minimum(passes, 1.0), -np.expm1(-passes))
+        return np.where(self.sequential, np.minimum(passes, 1.0), -expm1(-passes))
 
 
 def check(memory: GuestMemory, memory_bytes: int) -> None:

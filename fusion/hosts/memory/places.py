@@ -14,7 +14,8 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, sums
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.base.repeatable import expm1
+from fusion.settings.guest_memory import PAGE_BYTES
 
 
 class Mechanism(IntEnum):
@@ -218,7 +219,7 @@ def _swapped(guests: Guests, places: Places, short: Ints, active: Bools, lasting
     most = np.maximum(most, 0)
     swapped = np.where(active[host], np.minimum(places.swapped, most), 0)
     touched = needed_of(guests, places._replace(swapped=swapped))
-    swapped = swapped - np.rint(touched * -np.expm1(-lasting_s / TOUCHED_S)).astype(np.int64)
+    swapped = swapped - np.rint(touched * -expm1(-lasting_s / TOUCHED_S)).astype(np.int64)
     more = np.where(active, np.maximum(short - _totals(guests, swapped, frames), 0), 0)
     for movable in (np.minimum(most, places.written - guests.needed), most):
         left = np.maximum(movable - swapped, 0)

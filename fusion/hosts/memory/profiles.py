@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput
-from fusion.hosts.memory.spec import PAGE_BYTES, FileProfile, GuestMemory, Mix, WriteSet
+from fusion.settings.guest_memory import PAGE_BYTES, FileProfile, GuestMemory, Mix, WriteSet
 
 _MB = 10**6
 

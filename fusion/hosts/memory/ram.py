@@ -14,9 +14,10 @@ from dataclasses import dataclass
 import numpy as np
 
 from fusion.arrays import Codes, Floats, Ints
+from fusion.base.repeatable import expm1
 from fusion.errors import Refused
 from fusion.hosts.memory.layout import layout
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content, GuestMemory
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +29,7 @@ class PageBatch:
     group: Ints
     version: Ints
     pages: Ints
-    content: Codes  # codes of ``fusion.hosts.memory.spec.CONTENTS``
+    content: Codes  # codes of ``fusion.settings.guest_memory.CONTENTS``
 
     @property
     def total_pages(self) -> int:
@@ -85,7 +86,7 @@ class GuestRam:
 
     @property
     def content(self) -> Codes:
-        """Content of each group: codes of ``fusion.hosts.memory.spec.CONTENTS``."""
+        """Content of each group: codes of ``fusion.settings.guest_memory.CONTENTS``."""
         return self._layout.content
 
     @property
@@ -183,7 +184,7 @@ class GuestRam:
         """
         used = np.flatnonzero(self.content != CONTENTS.index(Content.ZERO))
         pages = self.pages[used]
-        share = -np.expm1(-self._hogged / max(float(pages.sum()), 1.0))
+        share = -expm1(-self._hogged / max(float(pages.sum()), 1.0))
         place = (np.arange(len(used)) + 0.5) / max(len(used), 1)
         dirty[used] += np.floor((pages - dirty[used]) * share + place).astype(np.int64)
 

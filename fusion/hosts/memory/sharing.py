@@ -13,9 +13,10 @@ from typing import NamedTuple
 
 import numpy as np
 
-from fusion.arrays import Floats, Ints
+from fusion.arrays import Ints
+from fusion.base.repeatable import exp
 from fusion.hosts.memory.layout import layout
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content, GuestMemory
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +83,7 @@ def written_pages(
     rates = np.array([one.rate_bytes_s / PAGE_BYTES for one in memory.write_sets])
     writing_s = np.array([one.writing_s for one in origins])[:, np.newaxis]
     hogged = np.array([one.hogged_bytes / PAGE_BYTES for one in origins])[:, np.newaxis]
-    intact: Floats = np.exp(-hogged / max(used, 1)).repeat(len(parts), axis=1)
+    intact = exp(-hogged / max(used, 1)).repeat(len(parts), axis=1)
     intact[:, : len(sets)] *= 1.0 - there.written_shares(writing_s * rates)
     intact[:, -1] = 1.0  # nobody writes to zero pages
     return parts, np.rint(parts * (1.0 - intact)).astype(np.int64)

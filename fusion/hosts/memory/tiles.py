@@ -17,7 +17,7 @@ from numpy.typing import NDArray
 
 from fusion.arrays import Ints
 from fusion.base.seeds import generator
-from fusion.hosts.memory.spec import PAGE_BYTES, Content
+from fusion.settings.guest_memory import PAGE_BYTES, Content
 
 Bytes = NDArray[np.uint8]
 

@@ -8,7 +8,7 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats
-from fusion.hosts.numa.spec import VmNuma
+from fusion.settings.numa import VmNuma
 
 
 class Node(NamedTuple):

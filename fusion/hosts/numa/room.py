@@ -7,7 +7,7 @@ from collections.abc import Iterable
 import numpy as np
 
 from fusion.arrays import Bools, Ints
-from fusion.hosts.numa.spec import HostNuma, VmNuma
+from fusion.settings.numa import HostNuma, VmNuma
 
 
 def placing_nodes(hosts: Iterable[HostNuma]) -> Ints | None:

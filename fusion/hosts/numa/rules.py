@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
-from fusion.hosts.numa.spec import HostNuma, VmNuma
+from fusion.settings.numa import HostNuma, VmNuma
 from fusion.units import format_count, format_mhz
 
 #: More nodes and CPUs than any host has; longer lists are refused before they are expanded.

@@ -7,8 +7,8 @@ Packets move in buffers. Where a card or a guest can cut a buffer into packets, 
   buffer, and a little more for each packet in it;
 - a *copy* of the data, whose time is proportional to its length.
 
-``Work`` counts these steps, ``CoreSpeed`` has their times on a machine. So the loss by a mirror or
-a tunnel follows from the steps that it adds, and needs no parameter of its own.
+``Work`` counts these steps, ``CoreSpeed`` has their times on a machine. So the loss by a mirror
+follows from the steps that it adds, and needs no parameter of its own.
 """
 
 from __future__ import annotations
@@ -16,12 +16,11 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass
-from enum import StrEnum
 
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.hosts.devices.cards import VnicKind
+from fusion.settings.vnics import VnicKind
 
 #: Largest buffer, and the data in a packet of usual length.
 BUFFER_BYTES, PACKET_BYTES = 65_536, 1_448
@@ -75,49 +74,12 @@ SWITCHING: Mapping[VnicKind, Work] = {
     VnicKind.EMULATED: Work(buffers=1, packets=1, copies=1),
 }
 
-#: Cutting buffers into packets: each gets its own header, and a copy of its part of the data.
-SEGMENTATION = Work(packets=1, copies=1)
-
-#: Checksum over all data. It adds up two bytes at a time, and takes as long as two copies.
-CHECKSUM = Work(copies=2)
-
-#: Tunnel over a card that knows nothing of tunnels: segmentation, and the checksums of the inner
-#: and the outer packet. A card with tunnel offload does all of that.
-TUNNEL_WITHOUT_OFFLOAD = SEGMENTATION + CHECKSUM + CHECKSUM
-
 #: Mirrored copy that leaves the host, or that nobody reads: the data is shared with the original.
 MIRROR = Work(buffers=1)
 
 #: Reader of a mirrored copy on the same host. It gets a copy of the data, and copies that to store
 #: it.
 READER = Work(copies=2)
-
-
-class Datapath(StrEnum):
-    """Place where a software switch forwards packets."""
-
-    KERNEL = "kernel"
-    USER_SPACE = "user-space"
-    DPDK = "dpdk"  # user space, with a physical card that needs no system calls
-
-
-#: Port that a switch in user space serves by system calls: a wake-up, the call, and the packet
-#: itself. It gets packets one by one.
-_USER_PORT = Work(packets=3, copies=1)
-
-#: Forwarding between the port of a VM and the physical card.
-FORWARDING: Mapping[Datapath, Work] = {
-    Datapath.KERNEL: SWITCHING[VnicKind.VIRTIO],
-    Datapath.USER_SPACE: _USER_PORT + _USER_PORT,
-    Datapath.DPDK: _USER_PORT,
-}
-
-#: Mirrored copy without a reader. From user space the data is copied into the kernel.
-MIRRORING: Mapping[Datapath, Work] = {
-    Datapath.KERNEL: MIRROR,
-    Datapath.USER_SPACE: Work(packets=1, copies=1),
-    Datapath.DPDK: Work(packets=1, copies=1),
-}
 
 
 def packets_per_s(

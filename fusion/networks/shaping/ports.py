@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from fusion.arrays import Floats, Ints
-from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.shaping.packet_cost import BUFFER_BYTES, PACKET_BYTES, SWITCHING, Work
 from fusion.networks.shaping.settings import UNSHAPED, PortShaping
+from fusion.settings.vnics import VnicKind
 
 #: Number of all ports of other processes.
 ELSEWHERE = -1

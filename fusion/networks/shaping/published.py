@@ -61,7 +61,7 @@ class PublishedOffers:
 
     def update(self, offers: PeerOffers) -> OfferChanges:
         """Publish ``offers`` instead of all earlier ones; return the difference."""
-        last, now = self._last, offers.of(np.argsort(offers.transfer))
+        last, now = self._last, offers.of(np.argsort(offers.transfer, kind="stable"))
         known, place = _found(now, last)
         before = last.of(place[known])
         same = known.copy()

@@ -17,10 +17,10 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints
-from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.shaping.division import Division, Ports
 from fusion.networks.shaping.packet_cost import BUFFER_BYTES, SWITCHING, CoreSpeed, packets_per_s
 from fusion.networks.shaping.settings import FIRST_PRIORITY
+from fusion.settings.vnics import VnicKind
 
 #: Packets that wait for an uplink at most: the usual length of the queue of a card in Linux.
 UPLINK_BUFFER = 1_000

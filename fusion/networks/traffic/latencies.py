@@ -7,17 +7,18 @@ from collections.abc import Sequence
 import numpy as np
 
 from fusion.arrays import Floats, Ints
+from fusion.base.repeatable import log10, power
 
 #: Shortest latency that is told apart, classes per power of ten, and their number: up to 100 s.
 SHORTEST_S, PER_DECADE, CLASSES = 1e-5, 20, 140
 
 #: Latency that stands for each class.
-MIDDLES_S: Floats = SHORTEST_S * 10 ** ((np.arange(CLASSES) + 0.5) / PER_DECADE)
+MIDDLES_S: Floats = SHORTEST_S * power(10, (np.arange(CLASSES) + 0.5) / PER_DECADE)
 
 
 def classes_of(latency_s: Floats) -> Ints:
     """Return the class of each latency."""
-    scaled = np.log10(np.maximum(latency_s, SHORTEST_S) / SHORTEST_S) * PER_DECADE
+    scaled = log10(np.maximum(latency_s, SHORTEST_S) / SHORTEST_S) * PER_DECADE
     found: Ints = np.minimum(scaled, CLASSES - 1).astype(np.int64)
     return found
 

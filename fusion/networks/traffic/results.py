@@ -10,8 +10,8 @@ import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, grown, places, some
 from fusion.networks.traffic.latencies import CLASSES, classes_of
-from fusion.networks.traffic.specification import RequestSpec
 from fusion.networks.traffic.turns import PairTurns
+from fusion.settings.traffic import RequestSpec
 
 #: Gaps that are kept of each pair.
 MOST_GAPS = 100

@@ -10,7 +10,7 @@ import numpy as np
 from fusion.arrays import Floats, Ints, places
 from fusion.networks.traffic.latencies import CLASSES, percentiles_s
 from fusion.networks.traffic.results import Gap, ResultRows
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 PERCENTS = (50, 95, 99)
 

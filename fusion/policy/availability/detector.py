@@ -206,7 +206,7 @@ class PhiAccrual:
     def _update_limits(self) -> None:
         gaps = np.clip(self._gaps, ENOUGH, WINDOW)
         late_s = self._late_s.sum(axis=1) / gaps
-        variance = np.einsum("hw,hw->h", self._late_s, self._late_s) / gaps - late_s**2
+        variance = (self._late_s**2).sum(axis=1) / gaps - late_s**2
         least_s = LEAST_DEVIATION * self._interval_s
         self._mean_s = self._interval_s + late_s
         self._deviation_s = np.sqrt(np.maximum(variance, least_s**2))

@@ -13,6 +13,7 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.arrays import Floats, every, some
+from fusion.base.repeatable import dot
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, suitable
 
@@ -46,7 +47,7 @@ def fit_anyhow(requests: Sequence[PlacementRequest], hosts: HostsSnapshot) -> bo
             left = np.maximum(amount.left(hosts)[usable], 0)
             slots[needing] = np.minimum(slots[needing], np.floor(left / own))
             taken[needing] = np.maximum(taken[needing], np.ceil(needs / own))
-    return some(usable) and every(slots.sum(axis=1) >= taken @ list(counts.values()))
+    return some(usable) and every(slots.sum(axis=1) >= dot(taken, np.array([*counts.values()])))
 
 
 def _share_a_strict_rule(requests: Sequence[PlacementRequest], hosts: HostsSnapshot) -> bool:

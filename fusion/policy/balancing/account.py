@@ -10,8 +10,8 @@ from fusion.arrays import Floats, Ints, sums
 from fusion.policy.balancing.draft import Draft, PlannedMove
 from fusion.policy.balancing.headroom import DEMAND, MEMORY, VCPUS
 from fusion.policy.balancing.loads import load_by
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.balancing.state import Move
+from fusion.settings.balancing import RuleKind
 
 
 def described(draft: Draft) -> tuple[Move, ...]:

@@ -11,8 +11,8 @@ from fusion.policy.balancing.draft import Draft, Unit
 from fusion.policy.balancing.greedy import greedy_moves
 from fusion.policy.balancing.headroom import DEMAND
 from fusion.policy.balancing.search import ROUNDING, JointMoves, Puzzle, fewest_moves
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.balancing.state import Reason
+from fusion.settings.balancing import RuleKind
 
 #: Greatest distance of a host's load from the mean, by level.
 TOLERANCES = {3: 0.2, 5: 0.1, 7: 0.07, 9: 0.05}

@@ -8,8 +8,8 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.arrays import Bools, Ints, places, some, sums
+from fusion.hosts.cpu_models import has_all_of
 from fusion.policy.balancing.state import HostColumns, VmColumns
-from fusion.policy.cpu_models import has_all_of
 from fusion.policy.rules import NOWHERE
 
 

@@ -23,11 +23,11 @@ from fusion.policy.balancing.headroom import (
     CostModel,
 )
 from fusion.policy.balancing.loads import load_by
-from fusion.policy.balancing.settings import Automation, Criterion, RuleKind, VmException
 from fusion.policy.balancing.state import ClusterState, Reason, Switch
 from fusion.policy.placement import ROUNDING_MHZ
 from fusion.policy.rules import matches
 from fusion.policy.vcpu_limits import ROUNDING_VCPUS
+from fusion.settings.balancing import Automation, Criterion, RuleKind, VmException
 
 #: Rows that each criterion balances.
 LOADS = {

@@ -5,11 +5,11 @@ from __future__ import annotations
 from fusion.migration.contention import duration_s
 from fusion.migration.endpoints import Endpoint
 from fusion.migration.forecast import Guest
-from fusion.migration.settings import HANDOVER_S, MigrationSettings
 from fusion.policy.balancing.load_samples import PER_INTERVAL
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.state import VmColumns
 from fusion.policy.rules import matches
+from fusion.settings.balancing import Automation
+from fusion.settings.migration import HANDOVER_S, MigrationSettings
 from fusion.spec import ClusterSpec, VmSpec
 
 #: Time for which a move counts at least: its effect outlasts a short interval.

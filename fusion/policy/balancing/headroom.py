@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from fusion.arrays import Floats, Ints
+from fusion.base.repeatable import exp
 
 #: Quantities that add up on a host, as rows of tables. Further rows count the VMs of rules.
 DEMAND, VARIANCE, MEMORY, RESERVATION, VCPUS, RESERVED_MEMORY = range(6)
@@ -34,7 +35,7 @@ def unserved(demand: Floats, capacity: Floats, variance: Floats | float = 0.0) -
     """
     surge = np.sqrt((SURGE * capacity) ** 2 + np.maximum(variance, 0.0))
     room = capacity - demand
-    found: Floats = surge * np.exp(-np.maximum(room, 0.0) / surge)
+    found: Floats = surge * exp(-np.maximum(room, 0.0) / surge)
     shortfall = np.maximum(-room, 0.0)
     found += shortfall * (1 + _SHORTFALL_WEIGHT / 2 * shortfall / capacity)
     return found

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 import numpy as np
 
 from fusion.arrays import Bools, Floats, sums
-from fusion.policy.balancing.settings import Criterion
 from fusion.policy.balancing.state import ClusterState
+from fusion.settings.balancing import Criterion
 
 
 @dataclass(frozen=True, slots=True)

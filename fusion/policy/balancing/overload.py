@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from fusion.arrays import Floats
+from fusion.base.repeatable import dot, power
 from fusion.policy.balancing.policies import HostLoads
 
 #: Least number of samples from which statistics are computed; with fewer, a static threshold holds.
@@ -70,10 +71,10 @@ class LocalRegression:
             return Threshold().limits(hosts)
         last = hosts.history[-self.samples :]
         time = np.arange(self.samples, dtype=np.float64)
-        weight = (1 - ((time[-1] - time) / time[-1]) ** 3) ** 3
-        middle = weight @ time / weight.sum()
-        mean = weight @ last / weight.sum()
-        slope = (weight * (time - middle)) @ (last - mean) / (weight @ (time - middle) ** 2)
+        weight = power(1 - power((time[-1] - time) / time[-1], 3), 3)
+        middle = dot(weight, time) / weight.sum()
+        mean = dot(weight, last) / weight.sum()
+        slope = dot(weight * (time - middle), last - mean) / dot(weight, (time - middle) ** 2)
         expected = mean + slope * (self.samples - middle)
         # Its load now may grow by as much as the extrapolated one is below the limit.
         limits: Floats = hosts.present_mhz / hosts.cpu_mhz + 1 / self.safety - expected

@@ -16,7 +16,7 @@ from fusion.policy.balancing.overload import (
 )
 from fusion.policy.balancing.policies import DestinationPolicy, OverloadPolicy, SelectionPolicy
 from fusion.policy.balancing.selection import MaximumCorrelation, MinimumMigrationTime, Random
-from fusion.policy.balancing.settings import BalancingSettings
+from fusion.settings.balancing import BalancingSettings
 
 OVERLOAD: dict[str, OverloadPolicy] = {
     "threshold": Threshold(),

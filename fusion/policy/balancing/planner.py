@@ -25,10 +25,10 @@ from fusion.policy.balancing.power import switch_off, switch_on
 from fusion.policy.balancing.relief import relieve
 from fusion.policy.balancing.repair import repair
 from fusion.policy.balancing.room import make_room_for_waiting
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.state import ClusterState, Plan, Reason
 from fusion.policy.balancing.switched_off import drs_off_phrase, is_drs_off
 from fusion.policy.balancing.wake import wake_for_rules, wake_for_votes
+from fusion.settings.balancing import Automation
 
 #: VMs that a plan names at most, each with the reason for which it cannot migrate.
 _NAMED = 3

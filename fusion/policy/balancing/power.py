@@ -7,6 +7,7 @@ import math
 import numpy as np
 
 from fusion.arrays import Bools, Floats, some, sums
+from fusion.base.repeatable import dot
 from fusion.policy.balancing.choice import Choice
 from fusion.policy.balancing.draft import Draft, Unit
 from fusion.policy.balancing.headroom import DEMAND, VARIANCE
@@ -36,7 +37,7 @@ def expected_mhz(state: ClusterState, within_s: float) -> float:
     It is the present demand, its extrapolation, or the demand at the same time a day ago, and that
     of VMs that are to wake.
     """
-    total = state.hosts.history @ state.hosts.cpu_mhz
+    total = dot(state.hosts.history, state.hosts.cpu_mhz)
     period_s = state.sample_s or state.interval_s
     ahead = within_s / period_s
     found = max(float(state.vms.demand_mhz.sum()), lasting_mhz(total))
@@ -57,7 +58,7 @@ def _rise(total: Floats) -> float:
         return 0.0
     half = len(total) // 2
     time = np.arange(half) - (half - 1) / 2
-    slopes = [float(time @ part / (time @ time)) for part in (total[:half], total[-half:])]
+    slopes = [float(dot(time, part) / dot(time, time)) for part in (total[:half], total[-half:])]
     return max(0.0, min(slopes))
 
 
@@ -120,7 +121,7 @@ def _recent_mhz(state: ClusterState) -> float:
     """
     idle_s = _IDLE_INTERVALS * state.balancing.interval_s
     samples = math.ceil(idle_s / (state.sample_s or state.interval_s))
-    recent = state.hosts.history[-samples:] @ state.hosts.cpu_mhz
+    recent = dot(state.hosts.history[-samples:], state.hosts.cpu_mhz)
     return float(recent.max()) if len(recent) == samples else math.inf
 
 

@@ -11,9 +11,9 @@ from fusion.policy.balancing.choice import Choice
 from fusion.policy.balancing.draft import Draft, Unit
 from fusion.policy.balancing.headroom import MEMORY
 from fusion.policy.balancing.room import make_room
-from fusion.policy.balancing.settings import RuleKind, Strength
 from fusion.policy.balancing.state import Reason
 from fusion.policy.rules import demand
+from fusion.settings.balancing import RuleKind, Strength
 
 #: Hosts on which room is tried to be made for a unit, and units of a rule that are tried in vain.
 _TRIED = 8

@@ -8,8 +8,8 @@ from fusion.arrays import some
 from fusion.policy.balancing.balance import TOLERANCES, distances
 from fusion.policy.balancing.draft import Draft
 from fusion.policy.balancing.search import ROUNDING
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.state import ClusterState, Plan
+from fusion.settings.balancing import Automation
 
 
 class PlanResult(StrEnum):

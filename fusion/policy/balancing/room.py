@@ -9,8 +9,8 @@ from fusion.policy.balancing.choice import Choice
 from fusion.policy.balancing.draft import Draft, Unit
 from fusion.policy.balancing.headroom import MEMORY, QUANTITIES
 from fusion.policy.balancing.relief import units_on
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.balancing.state import Reason, Switch, WaitingVm
+from fusion.settings.balancing import RuleKind
 from fusion.units import format_size
 
 #: Hosts on which room is tried to be made for one VM.

@@ -233,9 +233,9 @@ def _distinct(total: Floats, width: int) -> Ints:
     another order, or of equal VMs, only the first.
     """
     count = min(len(total), width * 16)
-    lowest = np.argpartition(total, count - 1)[:count] if count < len(total) else np.arange(count)
-    lowest = lowest[total[lowest] < np.inf]
-    lowest = lowest[np.lexsort((lowest, total[lowest]))]
+    limit = np.partition(total, count - 1)[count - 1] if count < len(total) else np.inf
+    lowest = np.flatnonzero((total <= limit) & (total < np.inf))
+    lowest = lowest[total[lowest].argsort(kind="stable")]
     first = np.ones(len(lowest), dtype=np.bool_)
     first[1:] = np.diff(total[lowest]) > ROUNDING * 10
     found: Ints = lowest[first][:width]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from fusion.arrays import Floats
+from fusion.base.repeatable import dot, rounded
 from fusion.policy.balancing.policies import HostLoads, VmLoads
 
 
@@ -37,6 +38,6 @@ class MaximumCorrelation:
         ranks = np.zeros(count)
         for vm in range(count):
             others = np.delete(off, vm, axis=1)
-            fitted = others @ np.linalg.lstsq(others, off[:, vm], rcond=None)[0]
-            ranks[vm] = -(fitted @ fitted) / max(off[:, vm] @ off[:, vm], 1e-12)
-        return ranks
+            fitted = dot(others, np.linalg.lstsq(others, off[:, vm], rcond=None)[0])
+            ranks[vm] = -dot(fitted, fitted) / max(dot(off[:, vm], off[:, vm]), 1e-12)
+        return rounded(ranks)  # the last bits of a fit depend on the CPU

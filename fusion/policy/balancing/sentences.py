@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from fusion.arrays import Floats
-from fusion.policy.balancing.settings import Criterion
 from fusion.policy.balancing.state import ClusterState, Move, Plan, Reason, Switch
+from fusion.settings.balancing import Criterion
 
 
 def why_moved(state: ClusterState, plan: Plan, move: Move, cpu: Floats) -> str:

@@ -11,8 +11,8 @@ import numpy as np
 from fusion.arrays import Bools, Ints, some
 from fusion.policy.balancing.draft import Draft
 from fusion.policy.balancing.headroom import MEMORY, RESERVATION, VCPUS
-from fusion.policy.balancing.settings import PowerSettings
 from fusion.policy.rules import NOWHERE
+from fusion.settings.balancing import PowerSettings
 from fusion.spec import ClusterSpec, VmSpec
 
 _TAKEN = [MEMORY, RESERVATION, VCPUS]

@@ -9,8 +9,8 @@ from enum import StrEnum
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
-from fusion.policy.balancing.settings import BalancingSettings, PowerSettings
 from fusion.policy.rules import Tenancy
+from fusion.settings.balancing import BalancingSettings, PowerSettings
 
 
 @dataclass(frozen=True, slots=True)

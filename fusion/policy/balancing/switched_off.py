@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from fusion.policy.balancing.settings import USUAL_LEVEL, Automation
+from fusion.settings.balancing import USUAL_LEVEL, Automation
 
 
 def is_drs_off(automation: Automation, level: int) -> bool:

@@ -11,6 +11,7 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints, every, some
+from fusion.base.repeatable import dot
 from fusion.studies.capacity.search import Search
 from fusion.studies.capacity.units import NOWHERE, Units, scales, sizes
 
@@ -72,7 +73,7 @@ def placed(units: Units, free: Floats, *, aligned: bool) -> Fit:
     while number < len(order):
         unit, count = int(order[number]), int(alike[number])
         need = units.needs[unit]
-        rank = left @ weights[unit]
+        rank = dot(left, weights[unit])
         if closed is not None:
             rank[closed[units.mask_of[unit]]] = np.inf
         row = int(rank.argmin())

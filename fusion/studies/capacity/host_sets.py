@@ -9,6 +9,7 @@ from math import prod
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, some
+from fusion.base.repeatable import dot
 from fusion.studies.capacity.units import Units
 
 #: Sets that are compared. Where there are more, hosts are added in one order.
@@ -68,12 +69,12 @@ class HostSets:
         """Return for each set ``[S]``, given its number of hosts of each kind, the least share of a
         need that it has.
         """
-        total = numbers @ room
+        total = dot(numbers, room)
         for column in range(room.shape[1]) if self._losses else ():
             order = np.argsort(-room[:, column], kind="stable")
             number, has = numbers[:, order], room[order, column]
             before = np.cumsum(number, axis=1) - number
-            total[:, column] -= np.clip(self._losses - before, 0, number) @ has
+            total[:, column] -= dot(np.clip(self._losses - before, 0, number), has)
         needed = self._needed > 0
         shares: Floats = (total[:, needed] / self._needed[needed]).min(axis=1, initial=np.inf)
         return shares

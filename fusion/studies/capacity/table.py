@@ -10,10 +10,10 @@ import numpy as np
 from fusion.arrays import Bools, Floats, Ints
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.availability.restart_plan import ha_restarts
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.placement import POLICIES, PlacementPolicy
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, companions, suitable
+from fusion.settings.balancing import RuleKind
 from fusion.spec import ClusterSpec, RestartPriority, VmSpec
 from fusion.studies.capacity.limits import NO_LIMITS, VCPUS_PER_CORE, HostLimits
 from fusion.studies.capacity.units import NOWHERE, Units

@@ -14,6 +14,7 @@ from typing import ClassVar, Protocol
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
+from fusion.base.repeatable import dot
 
 #: Samples that a history has at most.
 SAMPLES = 30
@@ -167,7 +168,9 @@ def predicted_load(weights: Floats, history: Floats) -> Floats:
     last = len(weights)
     if not 0 < last <= len(history):
         return np.full(history.shape[1], np.nan)
-    return np.where(history[last - 1 :].any(axis=0), weights @ history[:last], np.nan)
+    has_history = history[last - 1 :].any(axis=0)
+    found: Floats = np.where(has_history, dot(weights, history[:last]), np.nan)
+    return found
 
 
 def _ordered(history: Floats) -> Floats:

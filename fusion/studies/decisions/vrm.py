@@ -5,13 +5,14 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import cached_property
 
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, some, sums
 from fusion.base.calendar import day_s_of, hour_of
+from fusion.base.repeatable import dot
 from fusion.errors import InvalidInput
-from fusion.migration.settings import HANDOVER_S
 from fusion.policy.balancing.agents import PlanningAgent
 from fusion.policy.balancing.columns import former_hosts, possible_hosts, with_taken
 from fusion.policy.balancing.custom import CustomPolicy
@@ -27,12 +28,13 @@ from fusion.policy.balancing.packaged import remembers_nothing
 from fusion.policy.balancing.planner import plan as plan_cluster
 from fusion.policy.balancing.power_thresholds import LASTING, lacks_hosts
 from fusion.policy.balancing.returns import SETTLED_INTERVALS
-from fusion.policy.balancing.settings import Automation, PowerSettings
 from fusion.policy.balancing.state import ClusterState, HostColumns, VmColumns
 from fusion.policy.migration_checks import can_ever_migrate
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.rules import NOWHERE, Tenancy
 from fusion.policy.vcpu_limits import most_vcpus
+from fusion.settings.balancing import Automation, PowerSettings
+from fusion.settings.migration import HANDOVER_S
 from fusion.spec import Placement
 from fusion.studies.decisions.heartbeats import Heartbeats
 from fusion.studies.estate import NO_HOST, Estate
@@ -41,6 +43,8 @@ from fusion.studies.state import Plan, State
 
 #: Samples of loads before the first plan.
 FIRST_SAMPLES = 2
+
+_NO_CHANGE = Plan()
 
 
 class VrmDecisions(InitialPlacement):
@@ -71,16 +75,23 @@ class VrmDecisions(InitialPlacement):
             )
             for row in planned
         ]
+        #: No sample is needed up to this instant, since each would be the same as the last.
+        self._idle_until_s = -math.inf
 
     def next_plan(self, after_s: float) -> float:
         """Return the instant of the next sample of loads."""
-        return min((each.next_sample(after_s) for each in self._clusters), default=math.inf)
+        after_s = max(after_s, self._idle_until_s)
+        clusters = self._clusters if after_s < math.inf else ()
+        return min((each.next_sample(after_s) for each in clusters), default=math.inf)
 
     def plan(self, state: State) -> Plan:
         """Take the samples that are due, and return the plans that follow."""
         plans = [each.plan(state) for each in self._clusters if each.due(state.now_s)]
-        if len(plans) == 1:
-            return plans[0]
+        plans = [each for each in plans if each is not _NO_CHANGE]
+        if all(each.rests for each in self._clusters):
+            self._idle_until_s = self._steady_until(state)
+        if len(plans) < 2:
+            return plans[0] if plans else _NO_CHANGE
         return Plan(
             vms=np.concatenate([each.vms for each in plans]),
             targets=np.concatenate([each.targets for each in plans]),
@@ -88,8 +99,25 @@ class VrmDecisions(InitialPlacement):
             off=np.concatenate([each.off for each in plans]),
         )
 
+    @cached_property
+    def _turnovers_s(self) -> Floats:
+        """Instants at which VMs come or go, in order."""
+        estate = self._estate
+        return np.unique(np.concatenate([estate.vm_starts_s, estate.vm_ends_s, [math.inf]]))
+
+    def _steady_until(self, state: State) -> float:
+        """Return an instant up to which all stays as the last plans of all clusters found it."""
+        if some(state.booting) or some(state.vm_target != NO_HOST):
+            return -math.inf
+        estate = self._estate
+        period_s = max(each.balancing.interval_s for each in estate.clusters) + estate.heartbeat_s
+        since_s = max(state.now_s - 3 * period_s, 0.0)  # before the last two plans of each
+        turnover_s = float(self._turnovers_s[self._turnovers_s.searchsorted(since_s)])
+        return min(estate.load.steady_until(since_s), turnover_s) - period_s
+
     def expect(self, hosts: Ints, now_s: float) -> None:
         """Plan again as soon as ``hosts`` are up, which somebody else switches on now."""
+        self._idle_until_s = -math.inf
         for each in self._clusters:
             each.expect(hosts, now_s)
 
@@ -146,6 +174,8 @@ class _Cluster:
         )
         #: Facts of the last plan, if it changed nothing.
         self._at_rest: tuple[object, ...] | None = None
+        #: Whether its last plan was left out for that reason, and no hour has another level.
+        self.rests = False
         #: VMs of the last plan, with their names and rules, which are mostly those of the next.
         self._named = np.zeros(0, dtype=np.int64)
         self._names_of: tuple[str, ...] = ()
@@ -173,6 +203,7 @@ class _Cluster:
         """Take a sample, and return the plan if it is time for one, the load has jumped, or a host
         has come on.
         """
+        self._catch_up(state.now_s)
         self._sample(state)
         hour = hour_of(self._estate.starts_at, state.now_s)
         level, power_level = self._spec.balancing.levels[hour], self._spec.power.levels[hour]
@@ -180,11 +211,13 @@ class _Cluster:
         up = self._up_s < state.now_s  # a host that comes on just now has yet to register
         self._up_s[up] = math.inf
         if state.now_s < self._next_s and not (self._lacking and not lacked) and not some(up):
-            return Plan()
+            return _NO_CHANGE
         self._next_s = state.now_s + self._spec.balancing.interval_s
         facts = self._facts(state, level) if self._can_rest and not self._left else None
-        if facts is not None and facts == self._at_rest:
-            return Plan()  # as with loads that are constant
+        is_same = facts is not None and facts == self._at_rest
+        self.rests = is_same and len(set(self._spec.balancing.levels)) == 1
+        if is_same:
+            return _NO_CHANGE  # as with loads that are constant
         vms = self._vms[state.vm_host[self._vms] >= 0]
         found = plan_cluster(self._state(state, vms, level, power_level), self._custom, self._agent)
         if found.failed:
@@ -207,6 +240,20 @@ class _Cluster:
             off=rows[off],
         )
 
+    def _catch_up(self, now_s: float) -> None:
+        """Account for the samples and plans that were left out before ``now_s``."""
+        missed_s = now_s - self._sampled_s - self._every_s
+        if missed_s < self._every_s / 2:
+            return
+        self._samples.skip(missed_s)
+        while True:
+            planned_s = self.next_sample(self._next_s - 1.5 * self._every_s)
+            while planned_s < self._next_s:
+                planned_s = self.next_sample(planned_s)
+            if planned_s >= now_s:
+                return
+            self._next_s = planned_s + self._spec.balancing.interval_s
+
     def _facts(self, state: State, level: int) -> tuple[object, ...]:
         """Return all that changes from plan to plan, where these remember nothing."""
         vms, rows = self._vms, self._rows
@@ -220,6 +267,7 @@ class _Cluster:
 
     def expect(self, hosts: Ints, now_s: float) -> None:
         """Plan again as soon as those of ``hosts`` are up that the cluster has."""
+        self.rests = False
         on = self._place[hosts]
         on = on[on != NOWHERE]
         self._up_s[on] = now_s + self._estate.host_sizes.boot_s[self._kind[on]]
@@ -253,7 +301,7 @@ class _Cluster:
             return False
         capacity_mhz = self._capacity_mhz
         usable = (state.on | state.booting)[self._rows]
-        total_mhz = self._samples.hosts(LASTING) @ capacity_mhz
+        total_mhz = dot(self._samples.hosts(LASTING), capacity_mhz)
         return lacks_hosts(total_mhz, float(capacity_mhz[usable].sum()), level)
 
     def _state(self, state: State, vms: Ints, level: int, power_level: int) -> ClusterState:
@@ -367,13 +415,13 @@ class _Cluster:
         _, first, of_vms = np.unique(
             group * len(generations) + of_host[there], return_index=True, return_inverse=True
         )
-        order = first.argsort()  # masks are numbered in the order of the VMs
+        order = first.argsort(kind="stable")  # masks are numbered in the order of the VMs
         needs = self._decisions.inputs.hosts.needs_of
         bounds = [
             (needs(int(group[vm])).allowed, generations[there[vm]]) for vm in first[order].tolist()
         ]
         masks, of_bounds = possible_hosts(bounds, self._rows, generations)
-        return masks, of_bounds[order.argsort()[of_vms]]
+        return masks, of_bounds[order.argsort(kind="stable")[of_vms]]
 
     def _tenancy(self, state: State) -> Tenancy:
         tenancy = self._decisions.inputs.tenancy(state)

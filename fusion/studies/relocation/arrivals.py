@@ -7,11 +7,11 @@ from dataclasses import replace
 
 import numpy as np
 
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.launch import Launch, empty_hosts
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.rules import sentence
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, companions
+from fusion.settings.balancing import RuleKind
 from fusion.spec import ClusterSpec, Datacenter
 from fusion.studies.capacity.bisection import last
 from fusion.studies.capacity.limits import Limits

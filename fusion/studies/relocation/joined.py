@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from fusion.arrays import Floats
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.bounds import attached
 from fusion.policy.rules import RuleIndex
+from fusion.settings.balancing import RuleKind
 from fusion.spec import Datacenter, HostSpec, PlannedVm, Vnic
 from fusion.storage.swap_files import swap_bytes
 from fusion.studies.relocation.disks import DiskSpace, Stored

@@ -8,6 +8,7 @@ from math import ceil
 import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints, places, some
+from fusion.base.repeatable import dot
 from fusion.studies.capacity.bisection import first
 from fusion.studies.capacity.fit import can_search, fit
 from fusion.studies.capacity.restarts import Restarts
@@ -108,7 +109,7 @@ def _as_many_as_fit(units: Units, free: Floats, wave: Ints) -> Ints:
         need = units.needs[unit]
         fits = units.masks[units.mask_of[unit]] & (left >= need).all(axis=1)
         if fits.any():
-            host[unit] = row = int(np.where(fits, left @ (need * scale**2), -np.inf).argmax())
+            host[unit] = row = int(np.where(fits, dot(left, need * scale**2), -np.inf).argmax())
             units.take(left, unit, row)
     for pair in np.unique(units.pair[host == NOWHERE]):  # no VM without its standby
         if pair != NOWHERE:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 
-from fusion.hosts.compute.spec import thread_speed
-from fusion.policy.cpu_models import has_all_of
+from fusion.hosts.cpu_models import has_all_of
+from fusion.settings.scheduler import thread_speed
 from fusion.spec import Datacenter, HostSpec, PlannedVm
 from fusion.studies.relocation.joined import Joined, Site
 from fusion.studies.relocation.result import Remarks

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.launch import empty_hosts
 from fusion.policy.snapshot import companions
+from fusion.settings.balancing import RuleKind
 from fusion.spec import Datacenter, PlannedVm
 
 

@@ -7,7 +7,7 @@ repeated with the same number. Instants are on the clients' own clock, in emulat
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 from typing import NamedTuple
@@ -179,16 +179,25 @@ def missing(numbers: Ints, first: ArrayLike, last: ArrayLike) -> Ints:
 
 
 def lost(
-    attempts: Attempts, first: ArrayLike, last: ArrayLike, restores: Sequence[Restore] = ()
+    attempts: Attempts,
+    first: ArrayLike,
+    last: ArrayLike,
+    restores: Sequence[Restore] = (),
+    skipped: Mapping[int, int] | None = None,
 ) -> Lost:
     """Compare the acknowledged entries of one client with the runs in its ledger, read
-    afterwards. ``restores`` are those of its VM.
+    afterwards. ``restores`` are those of its VM. See ``ClientSums`` for ``skipped``.
     """
+
+    def count(entries: Ints) -> int:
+        more = skipped or {}
+        return len(entries) + sum(more[it] for it in np.intersect1d(entries, list(more)).tolist())
+
     answered = attempts[attempts["outcome"] == RequestOutcome.ANSWERED]
     numbers, row = np.unique(answered["number"], return_index=True)
     gone = missing(numbers, first, last)
     undone = np.isin(gone, numbers[_undone(answered[row], restores)])
-    gone, rolled_back = gone[~undone], int(undone.sum())
+    gone, rolled_back = gone[~undone], count(gone[undone])
     if not len(gone):
         return Lost(0, 0, rolled_back=rolled_back)
     durable = answered["number"][answered["durable"]]
@@ -196,8 +205,8 @@ def lost(
     acknowledged_s = np.maximum.accumulate(answered["ended_s"][row])  # in the order of the entries
     kept_s = np.maximum.accumulate(np.where(is_gone, acknowledged_s[0], acknowledged_s))
     return Lost(
-        entries=len(gone),
-        durable=int(np.isin(gone, durable).sum()),
+        entries=count(gone),
+        durable=count(gone[np.isin(gone, durable)]),
         reach_s=float((acknowledged_s - kept_s)[is_gone].max()),
         rolled_back=rolled_back,
     )

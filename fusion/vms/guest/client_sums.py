@@ -5,13 +5,14 @@ from __future__ import annotations
 import json
 import math
 import zlib
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 import numpy as np
 from numpy.typing import ArrayLike
 
 from fusion.arrays import Floats, Ints
+from fusion.base.repeatable import log10
 from fusion.errors import FusionError
 from fusion.vms.guest import client_log
 from fusion.vms.guest.acknowledged_ranges import AcknowledgedRange, AcknowledgedRanges
@@ -40,6 +41,7 @@ class RequestSums:
     long_gaps: tuple[tuple[float, float], ...] = ()
     gaps_since_s: float = 0.0
     open_gap: tuple[int, float, float] | None = None
+    first_answer_s: float = math.inf
 
     def extended(self, later: Attempts, patience_s: float) -> RequestSums:
         """Return the sums with ``later``; gaps are long if they exceed ``patience_s``."""
@@ -52,6 +54,7 @@ class RequestSums:
         long_gaps = (*self.long_gaps, *zip(long.from_s.tolist(), long.to_s.tolist(), strict=True))
         dropped = long_gaps[:-MOST_GAPS]
         latencies_s, counts = self._with(_rounded(_latencies_s(later)))
+        answers_s = later["ended_s"][later["outcome"] == RequestOutcome.ANSWERED]
         return RequestSums(
             requests=self.requests + len(later),
             latencies_s=latencies_s,
@@ -60,6 +63,7 @@ class RequestSums:
             long_gaps=long_gaps[-MOST_GAPS:],
             gaps_since_s=dropped[-1][1] if dropped else self.gaps_since_s,
             open_gap=(session, float(gaps.from_s[-1]), ended_s),
+            first_answer_s=float(answers_s.min(initial=self.first_answer_s)),
         )
 
     def repeated(self, like: Attempts, times: int, lasting_s: float) -> RequestSums:
@@ -123,12 +127,15 @@ class ClientSums:
     """All that is kept of the ``requests`` of a client that were summed.
 
     ``sums`` has those that were sent from ``since_s`` on, when the client was added last.
+    ``skipped`` has, by the number of an entry, the acknowledgements in skipped time after it. Their
+    entries were never written, so they share its fate.
     """
 
     acknowledged: AcknowledgedRanges
     requests: int = 0
     sums: RequestSums = field(default_factory=RequestSums)
     since_s: float = -math.inf
+    skipped: Mapping[int, int] = field(default_factory=dict)
 
     def since(self, since_s: float) -> RequestSums:
         """Return the sums for a client that was added at ``since_s``."""
@@ -144,12 +151,20 @@ class ClientSums:
             since_s=since_s,
         )
 
+    def repeated(self, like: Attempts, times: int, lasting_s: float) -> ClientSums:
+        """Return the sums after skipped time; see ``RequestSums.repeated``."""
+        skipped, last = dict(self.skipped), like[-1]
+        if last["outcome"] == RequestOutcome.ANSWERED:
+            skipped[int(last["number"])] = skipped.get(int(last["number"]), 0) + times
+        return replace(self, sums=self.sums.repeated(like, times, lasting_s), skipped=skipped)
+
     def lost(
         self, later: Attempts, first: ArrayLike, last: ArrayLike, restores: Sequence[Restore] = ()
     ) -> Lost:
         """Return the lost entries of summed and ``later`` requests; see ``client_log.lost``."""
         earlier = self.acknowledged.around_missing(first, last)
-        return client_log.lost(np.concatenate((earlier, later)), first, last, restores)
+        attempts = np.concatenate((earlier, later))
+        return client_log.lost(attempts, first, last, restores, self.skipped)
 
     def packed(self) -> bytes:
         sums = self.sums
@@ -165,6 +180,8 @@ class ClientSums:
             "long_gaps": sums.long_gaps,
             "gaps_since_s": sums.gaps_since_s,
             "open_gap": sums.open_gap,
+            "first_answer_s": sums.first_answer_s,
+            "skipped": list(self.skipped.items()),
         }
         return zlib.compress(json.dumps(state).encode(), 1)
 
@@ -182,9 +199,11 @@ class ClientSums:
                 long_gaps=tuple(map(tuple, state["long_gaps"])),
                 gaps_since_s=state["gaps_since_s"],
                 open_gap=state["open_gap"] and tuple(state["open_gap"]),
+                first_answer_s=state.get("first_answer_s", 0.0),
             )
             acknowledged = AcknowledgedRanges(state["every_s"], ranges)
-            return ClientSums(acknowledged, state["requests"], sums, state["since_s"])
+            skipped = dict(state.get("skipped", ()))
+            return ClientSums(acknowledged, state["requests"], sums, state["since_s"], skipped)
         except (ValueError, TypeError, LookupError, zlib.error) as damage:
             raise FusionError(f"a client's sums can't be read: {damage!r}") from damage
 
@@ -196,7 +215,8 @@ def _latencies_s(attempts: Attempts) -> Floats:
 
 
 def _rounded(latencies_s: Floats) -> Floats:
-    """Round to ``DIGITS`` significant digits, and at most to nanoseconds."""
-    digits = np.minimum(DIGITS - 1 - np.floor(np.log10(np.maximum(latencies_s, 1e-9))), 9)
-    rounded_s: Floats = np.round(latencies_s * 10.0**digits) / 10.0**digits
+    """Round to ``DIGITS`` significant digits, between whole seconds and nanoseconds."""
+    digits = np.minimum(DIGITS - 1 - np.floor(log10(np.maximum(latencies_s, 1e-9))), 9)
+    scale = 10 ** np.maximum(digits, 0).astype(np.int64)
+    rounded_s: Floats = np.round(latencies_s * scale) / scale
     return rounded_s

@@ -8,6 +8,7 @@ from functools import lru_cache
 import numpy as np
 
 from fusion.arrays import Floats
+from fusion.base.repeatable import sin
 from fusion.spec import Bursts, Constant, Sine, Step, VmSpec, Workload
 
 #: Sample points of a wave, to account for clipping.
@@ -40,7 +41,7 @@ def expected_percent(workload: Workload) -> float:
             above = share + math.sqrt(share * (1.0 - share))
             return max(base, base + (peak - base) * min(above, 1.0))
         case Sine():
-            wave = np.sin(np.arange(_POINTS) * (2 * math.pi / _POINTS))
+            wave = sin(np.arange(_POINTS) * (2 * math.pi / _POINTS))
             return _expected(workload.mean_percent + workload.amplitude_percent * wave)
         case _:
             return _expected(np.frombuffer(workload.percents, dtype=np.uint8).astype(np.float64))

@@ -326,7 +326,7 @@ MEMBER_MARK = b"\0member\0"
 def pack(ledgers: Mapping[int, Ledger]) -> bytes:
     """Return the state of the ledgers of a guest, by the indexes of their volumes.
 
-    One on the first volume alone is packed as ever, so that hosts of older versions take it.
+    The first volume's ledger is the top level, since stored memory images have that format.
     """
     further = {str(index): ledgers[index].packed().decode() for index in ledgers if index}
     first = ledgers[0].packed() if 0 in ledgers else b""

@@ -15,6 +15,7 @@ from statistics import NormalDist
 import numpy as np
 import numpy.typing as npt
 
+from fusion.base.repeatable import exp
 from fusion.errors import InvalidInput
 
 _PLAIN = re.compile(r"[0-9\n]*")
@@ -164,8 +165,8 @@ def _block(level: npt.NDArray[np.float64], samples: int, rng: np.random.Generato
         + np.sqrt(DRIFT_WEIGHT) * _drift(*shape, rng)
         + np.sqrt(NOISE_WEIGHT) * rng.standard_normal(shape)
     )
-    load = MEDIAN_PERCENT * np.exp(LOG_SIGMA * score)
-    percents = np.rint(100 * (1 - np.exp(-load / 100))).astype(np.uint8)
+    load = MEDIAN_PERCENT * exp(LOG_SIGMA * score)
+    percents = np.rint(100 * (1 - exp(-load / 100))).astype(np.uint8)
     return [row.tobytes() for row in percents]
 
 

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-#: Wait for storage from which real guests may fail: the shortest timeout that vendors advise.
-USUAL_DISK_TIMEOUT_S = 60.0
-
 #: Two waits with a shorter break are one. Hosts date the return of storage no better.
 LEAST_BREAK_S = 1.0
 

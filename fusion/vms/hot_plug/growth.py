@@ -8,10 +8,10 @@ from typing import NamedTuple
 from fusion.base.reasons import LackOfRoom, ObstacleKind, blocked_by
 from fusion.errors import Refused
 from fusion.hosts.gpus.room import gpus_needed, has_gpu, listed
-from fusion.hosts.gpus.spec import gpu_text
 from fusion.networks.card_functions import functions_needed
 from fusion.policy.bounds import attached
 from fusion.policy.placement import ROUNDING_MHZ
+from fusion.settings.gpus import gpu_text
 from fusion.spec import HostSpec, VmSpec
 from fusion.units import format_size
 

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from fusion.errors import Refused
+from fusion.settings.hot_plug import GuestSystem
 from fusion.spec import VmSpec
 from fusion.units import format_size
-from fusion.vms.hot_plug.spec import GuestSystem
 
 #: Fields that a host changes while a guest runs, by system. Guests take further vCPUs and memory
 #: more often than they give them back; none gives memory back, and none takes a GPU.

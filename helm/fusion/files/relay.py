@@ -1,9 +1,9 @@
 """Relay for the metrics of all processes of a datacenter, on one page for one scrape.
 
 The metrics of all processes are at ports of the loopback of the head's pod, which no Service can
-list; with an image of an earlier version, those of other pods are at their addresses, with TLS.
-Like Prometheus, the relay finds them by the VRM's HTTP service discovery and scrapes them. It adds
-the labels that Prometheus would add (``job``, ``instance``, ``role``, ``process``), and ``up``.
+list. Like Prometheus, the relay finds them by the VRM's HTTP service discovery and scrapes them. It
+adds the labels that Prometheus would add (``job``, ``instance``, ``role``, ``process``), and
+``up``.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ import threading
 from collections.abc import Iterable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
-from http.client import HTTPConnection, HTTPException, HTTPSConnection
+from http.client import HTTPConnection, HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from socketserver import TCPServer
 from urllib.parse import urlsplit
 
 from cluster.live.network import tls
-from cluster.live.network.tls import COMMON_NAME, Tls
+from cluster.live.network.tls import Tls
 
 TIMEOUT_S = 4.0  # less than any scraper's
 PARALLEL_SCRAPES = 16
@@ -51,13 +51,12 @@ def targets_of(document: str, job: str) -> list[Target]:
     found = []
     for group in json.loads(document):
         given = group["labels"]
-        scheme = given.get("__scheme__", "http")
         path = given.get("__metrics_path__", "/metrics")
         kept = {name: value for name, value in given.items() if not name.startswith("__")}
         for address in group["targets"]:
             labels = {"job": job, "instance": address, **kept}
             text = ",".join(f"{name}={json.dumps(value)}" for name, value in labels.items())
-            found.append(Target(f"{scheme}://{address}{path}", text))
+            found.append(Target(f"http://{address}{path}", text))
     return found
 
 
@@ -97,10 +96,9 @@ def _labelled(sample: str, labels: str) -> str:
 class Relay:
     """Scrapes all processes of one datacenter on request."""
 
-    def __init__(self, discovery_url: str, job: str, files: Tls) -> None:
+    def __init__(self, discovery_url: str, job: str) -> None:
         self._discovery = Target(discovery_url, "")
         self._job = job
-        self._trust = _context(ssl.Purpose.SERVER_AUTH, files)
         self._known: list[Target] = []
         self._scrapers = ThreadPoolExecutor(PARALLEL_SCRAPES, thread_name_prefix="scraper")
 
@@ -114,13 +112,7 @@ class Relay:
 
     def _fetch(self, target: Target) -> str | None:
         url = urlsplit(target.url)
-        host, port = url.hostname or "", url.port
-        secure = url.scheme == "https"
-        connection = (
-            _Secure(host, port, timeout=TIMEOUT_S, context=self._trust)
-            if secure
-            else HTTPConnection(host, port, timeout=TIMEOUT_S)
-        )
+        connection = HTTPConnection(url.hostname or "", url.port, timeout=TIMEOUT_S)
         try:
             connection.request("GET", url.path)
             answer = connection.getresponse()
@@ -132,28 +124,16 @@ class Relay:
         return text if answer.status == 200 else None
 
 
-def _context(purpose: ssl.Purpose, files: Tls) -> ssl.SSLContext:
+def _context(files: Tls) -> ssl.SSLContext:
     """Return a context that requires certificates of the datacenter's authority, as gRPC does.
 
     By default, Python would also refuse authorities without a declared key usage.
     """
-    context = ssl.create_default_context(purpose, cafile=files.ca)
+    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=files.ca)
     context.load_cert_chain(files.certificate, files.key)
     context.verify_mode = ssl.CERT_REQUIRED
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     return context
-
-
-class _Secure(HTTPSConnection):
-    """Verifies the common name of a datacenter's certificates instead of the host name."""
-
-    def __init__(self, host: str, port: int | None, *, timeout: float, context: ssl.SSLContext):
-        super().__init__(host, port, timeout=timeout, context=context)
-        self._trust = context
-
-    def connect(self) -> None:
-        HTTPConnection.connect(self)
-        self.sock = self._trust.wrap_socket(self.sock, server_hostname=COMMON_NAME)
 
 
 class Server(ThreadingHTTPServer):
@@ -164,9 +144,8 @@ class Server(ThreadingHTTPServer):
     def __init__(self, address: tuple[str, int], relay: Relay, files: Tls | None) -> None:
         super().__init__(address, _handler(relay))
         if files is not None:
-            context = _context(ssl.Purpose.CLIENT_AUTH, files)
             # Handshakes run in the thread of the request: a silent client blocks no other.
-            self.socket = context.wrap_socket(
+            self.socket = _context(files).wrap_socket(
                 self.socket, server_side=True, do_handshake_on_connect=False
             )
 
@@ -206,7 +185,7 @@ def main() -> None:
     options = parser.parse_args()
     files = tls.from_environment()
     host, _, port = options.listen.rpartition(":")
-    relay = Relay(options.discovery, options.job, files)
+    relay = Relay(options.discovery, options.job)
     Server((host, int(port)), relay, None if options.plain else files).serve_forever()
 
 

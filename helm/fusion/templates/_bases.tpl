@@ -60,7 +60,7 @@ cluster/files/datacenter/designs/keys.py says.
 {{- range reverse $files -}}
 {{- if .replaces -}}
 {{- $replaced := kindIs "slice" .replaces | ternary .replaces (list .replaces) -}}
-{{- $before := $merged.platform | default "none" | toString | lower -}}
+{{- $before := $merged.platform | default "fusioncompute" | toString | lower -}}
 {{- if ne (.platform | default $before | toString | lower) $before -}}
 {{- $merged = omit $merged "heartbeat" "vrm" -}}
 {{- range $cluster := $clusters -}}

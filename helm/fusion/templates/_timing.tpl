@@ -45,13 +45,13 @@ the wrong kind count as missing: the launcher refuses them with a better message
 {{- $file := include "fusion.settings" (first .) | fromYaml -}}
 {{- $heartbeat := kindIs "map" $file.heartbeat | ternary $file.heartbeat dict -}}
 {{- $beat := include "fusion.seconds" ($heartbeat.interval | default 1) | float64 -}}
-{{- $platforms := (first .).Files.Get "files/heartbeat-misses.yaml" | fromYaml -}}
-{{- $usual := get $platforms (toString $file.platform | lower) | default 3 -}}
-{{- $misses := $heartbeat.misses | default (divf $usual (maxf 1 $beat) | ceil | maxf 3) | int64 -}}
+{{- $platforms := (first .).Files.Get "files/platforms.yaml" | fromYaml -}}
+{{- $usual := get $platforms (toString $file.platform | lower) | default $platforms.fusioncompute -}}
+{{- $misses := $heartbeat.misses | default (divf $usual.misses (maxf 1 $beat) | ceil | maxf 3) | int64 -}}
 {{- $speed := float64 $file.speed | default 1.0 | maxf 0.001 -}}
 {{- $plans := 0.0 -}}
 {{- range $cluster := $file.clusters -}}
-{{- $interval := kindIs "map" $cluster.drs | ternary $cluster.drs dict | dig "interval" 600 -}}
+{{- $interval := kindIs "map" $cluster.drs | ternary $cluster.drs dict | dig "interval" $usual.drs_interval -}}
 {{- $plans = maxf $plans (include "fusion.seconds" $interval | float64) -}}
 {{- end -}}
 {{- $settled := mulf $misses $beat -}}

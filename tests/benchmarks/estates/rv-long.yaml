@@ -3,6 +3,7 @@
 # Left out: templates: 4 (vInfo, rows 146 to 149)
 datacenter: DC-North
 
+platform: none  # quick demo timers
 clusters:
   - {name: Production, drs: true, cpu_baseline: broadwell, rules: [{name: db-apart, kind: keep-apart, strength: should, vms: [db-01, db-02, db-03, db-04, db-05, db-06, db-07, db-08]}]}  # admission control is on in the export, for 1 host
   - {name: VDI, drs: true, cpu_baseline: broadwell}

@@ -1,4 +1,5 @@
 datacenter: one-tier
+platform: none  # quick demo timers
 hosts:
   - {name: "a{}", count: 3, rack: r1, cores: 8, mhz: 2600, memory: 32GiB}
   - {name: "b{}", count: 2, rack: r2, cores: 8, mhz: 2600, memory: 32GiB}

@@ -1,4 +1,5 @@
 datacenter: repairs
+platform: none  # quick demo timers
 clusters:
   - name: production
     rules:

@@ -1,4 +1,5 @@
 datacenter: three-tiers
+platform: none  # quick demo timers
 hosts:
   - {name: "a{}", count: 3, rack: r1, cores: 12, mhz: 2600, memory: 48GiB}
   - {name: "b{}", count: 3, rack: r2, cores: 12, mhz: 2600, memory: 48GiB}

@@ -51,7 +51,7 @@ def test_a_host_can_be_emptied_if_the_consumed_memory_fits(tmp_path):
 def test_a_stopped_vm_starts_again_after_a_failover(tmp_path):
     with Datacenter.simulate(imported(tmp_path, [4, 4, 4, 8])) as dc:
         dc.fault("host_crash", "h1")
-        dc.run("70s")
+        dc.run("120s")
         dc.vms["vm1"].stop()
         dc.vms["vm1"].start()
         assert {vm.state for vm in dc.vms} == {"running"}
@@ -65,7 +65,7 @@ def test_consumed_memory_that_does_not_fit_is_refused_and_overfills(tmp_path):
     with Datacenter.simulate(imported(tmp_path, [12] * 4)) as dc:
         assert dc.hosts.roll_maintenance(dry_run=True).obstacles
         dc.fault("host_crash", "h1")
-        dc.run("70s")
+        dc.run("120s")
         assert len(overfilled(dc)) == 2
         assert dc.hosts["h2"].memory_used_bytes == 72 * GIB
         assert dc.hosts["h2"].memory().mechanisms

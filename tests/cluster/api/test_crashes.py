@@ -1,4 +1,4 @@
-"""Healing everything powers on crashed hosts, and no others."""
+"""``Host.crash`` is the fault ``host_crash``. Healing it powers on no other hosts."""
 
 from __future__ import annotations
 
@@ -7,9 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from cluster import Datacenter
-from cluster.api.operations.crashes import CrashedHost, crashed_hosts, heal_hosts
 from cluster.live.actors.power import LivePower
-from fusion.errors import FusionError
 
 FILE = {
     "datacenter": "main",
@@ -24,8 +22,8 @@ def dc(request: pytest.FixtureRequest) -> Iterator[Datacenter]:
         yield dc
 
 
-def crashed(dc: Datacenter) -> list[CrashedHost]:
-    return dc._driver.read(crashed_hosts)
+def crashed(dc: Datacenter) -> list[str]:
+    return [host for each in dc.faults if each.kind == "host_crash" for host in each.targets]
 
 
 def off(dc: Datacenter) -> list[str]:
@@ -38,7 +36,7 @@ def test_crashed_hosts_come_back(dc: Datacenter, wait_s: int) -> None:
     dc.hosts["h2"].crash()
     dc.hosts["h2"].crash()
     dc.run(wait_s)
-    assert crashed(dc) == [CrashedHost("h1"), CrashedHost("h2")]
+    assert crashed(dc) == ["h1", "h2", "h2"]
     dc.faults.heal()
     dc.faults.heal()
     assert (crashed(dc), off(dc)) == ([], [])
@@ -61,6 +59,31 @@ def test_a_host_that_was_powered_off_in_order_stays_off(dc: Datacenter, steps: s
     assert off(dc) == ["h1"]
 
 
+@pytest.mark.parametrize("crashes", [1, 2])
+@pytest.mark.parametrize(("step", "stays_off"), [("on", []), ("off", ["h1"])])
+def test_switching_a_crashed_host_ends_its_faults(
+    dc: Datacenter, crashes: int, step: str, stays_off: list[str]
+) -> None:
+    host = dc.hosts["h1"]
+    for _ in range(crashes):
+        host.crash()
+    dc.hosts["h2"].crash()
+    host.on() if step == "on" else host.off(force=True)
+    dc.run("1m")
+    assert (crashed(dc), off(dc)) == (["h2"], [*stays_off, "h2"])
+    host.crash()
+    dc.faults.heal()
+    assert off(dc) == stays_off
+
+
+def test_removing_a_crashed_host_ends_its_fault() -> None:
+    with Datacenter.simulate(FILE) as dc:
+        dc.hosts["h1"].crash()
+        dc.run("2m")
+        dc.hosts["h1"].remove()
+        assert crashed(dc) == []
+
+
 def test_a_host_on_standby_stays_off() -> None:
     clusters = [{"name": "c", "drs": True, "power_management": {"aggressiveness": 9}}]
     with Datacenter.simulate(FILE | {"clusters": clusters}) as dc:
@@ -74,17 +97,18 @@ def test_a_host_on_standby_stays_off() -> None:
 def test_healing_needs_no_vrm(dc: Datacenter) -> None:
     dc.hosts["h2"].off(force=True)
     dc.hosts["h1"].crash()
+    (crash,) = dc.faults
     dc.fault("vrm_crash")
-    dc._driver.do(heal_hosts)
+    crash.heal()
     assert off(dc) == ["h2"]
 
 
 @pytest.mark.parametrize(("kind", "target"), [("host_crash", "h1"), ("site_loss", "main")])
 def test_an_active_fault_keeps_a_crashed_host_off(dc: Datacenter, kind: str, target: str) -> None:
     dc.hosts["h1"].crash()
+    (crash,) = dc.faults
     dc.fault(kind, target)
-    (refused,) = dc._driver.do(heal_hosts)
-    assert refused.failure.startswith("h1 stays off until")
+    crash.heal()
     assert "h1" in off(dc)
     dc.faults.heal()
     assert off(dc) == []
@@ -96,8 +120,7 @@ def test_each_site_heals_its_own_hosts() -> None:
         dc.hosts["h1"].crash()
         other.hosts["h2"].crash()
         loss = dc.fault("site_loss", "other")
-        with pytest.raises(FusionError, match="h2 stays off until the power cut at its site"):
-            other.faults.heal()
-        loss.heal()
         other.faults.heal()
+        assert "h2" in off(other)
+        loss.heal()
         assert (off(dc), off(other)) == (["h1"], [])

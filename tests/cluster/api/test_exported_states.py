@@ -10,6 +10,7 @@ import pytest
 from cluster import Datacenter
 from cluster.api.worlds import simulating
 from cluster.files.datacenter.resolved import resolved_text
+from fusion.fleet.fleet import Fleet
 from fusion.hosts.changes import HostChange, with_changes
 from tests.support.commands.exports import export, present_of
 from tests.support.experiments.every_order import SMALL, VM
@@ -75,7 +76,8 @@ def test_the_history_of_hosts_in_an_older_export_revives_none(tmp_path: Path) ->
 
 def test_a_launch_warns_when_it_reaches_its_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(simulating, "_DONE_WITHIN_S", 10.0)
-    monkeypatch.setattr(simulating, "launch_boots_s", lambda _: 0.0)
+    start = Fleet.start  # a launch that is slow, since its guests boot
+    monkeypatch.setattr(Fleet, "start", lambda *arguments, **_: start(*arguments, skips_boot=False))
 
     def launch(boot_s: float) -> None:
         with Datacenter.simulate(SMALL | {"vms": [{"name": "web", **VM, "boot": boot_s}]}):

@@ -80,7 +80,7 @@ def test_after_ctrl_c_it_continues_like_an_undisturbed_one(dc, times):
         for attempt in range(times):
             with ctrl_c_after(chance.uniform(0.001, 0.02)):
                 if attempt % 2:
-                    dc.run("10h")
+                    dc.run("10h", exact=True)
                 dc.wait_until(lambda: dc.vms["web-1"].state == "paused", timeout="10h")
             assert dc.digest == run_to(undisturbed, dc.now)
 

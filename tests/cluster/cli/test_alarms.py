@@ -15,7 +15,7 @@ from cluster.live.servers.alarm_forwarder import forward_all
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
 from cluster.telemetry.notifications.webhook import Webhook
-from fusion.availability.alarm_rules.receivers import AlarmReceivers
+from fusion.settings.alarm_receivers import AlarmReceivers
 from tests.support.commands.cli_output import Fusion
 from tests.support.commands.cli_vrm import ServedVrm, a_run
 from tests.support.monitoring.alarm_receivers import web_server

@@ -117,7 +117,7 @@ def test_a_run_is_judged_told_and_written_down(fusion: Fusion, folder: Path) -> 
     )
     assert said.code == 0, said.out
     assert said.out.count("pass: ") == 2
-    assert said.out.endswith("seed 3, built-in timers; details: --verbose\n")
+    assert said.out.endswith("seed 3, demo timers; details: --verbose\n")
     assert f"fusion chaos run {source} --world simulated --seed 3" in junit.read_text()
     assert "<svg" in (report / "report.html").read_text()
     assert json.loads((report / "report.json").read_text())["seed"] == 3

@@ -34,6 +34,7 @@ def place(
             folder=name,
             speed=1.0,
             launched_at=0.0,
+            check_version=lambda: None,
             cabling=None,
             launcher=None,
         )

@@ -241,7 +241,7 @@ def test_create_fills_in_the_only_cluster_and_the_normal_shares(
     request = served.vrm.orders[0]
     spec = request.spec
     assert (spec.cluster, spec.vcpus, spec.vcpu_mhz) == ("production", 2, 2500.0)
-    assert (spec.memory_bytes, spec.boot_s, spec.shutdown_s) == (4 << 30, 60.0, 5.0)
+    assert (spec.memory_bytes, spec.boot_s, spec.given_timers) == (4 << 30, 60.0, ["boot_s"])
     assert (spec.cpu.shares, spec.cpu.limit_mhz, spec.cpu.reservation_mhz) == (2000, 3000.0, 0.0)
     assert (spec.workload.constant.percent, request.start) == (80.0, True)
 

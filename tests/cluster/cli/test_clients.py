@@ -7,7 +7,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-import grpc
 import pytest
 
 from cluster.api import connection
@@ -120,17 +119,9 @@ class Served(ServedVrm):
     """Such a VRM, and at the same address a gateway."""
 
     def __init__(self) -> None:
-        super().__init__()
+        super().__init__(add_others=lambda server: add_services(server, self.gateway))
         self.vrm = StorageVrm()
         self.gateway = TalkingGateway()  # type: ignore[abstract]
-
-    async def _start(self) -> None:
-        self._server = grpc.aio.server()
-        add_services(self._server, self.vrm)
-        add_services(self._server, self.gateway)
-        self.port = self._server.add_insecure_port("127.0.0.1:0")
-        await self._server.start()
-        self._ready.set()
 
 
 @pytest.fixture

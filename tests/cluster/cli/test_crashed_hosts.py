@@ -33,9 +33,9 @@ def test_status_lists_the_crashed_host_that_heal_powers_on(dc, fusion):
     assert "crashed_hosts" not in fusion("chaos", "status", "--json").document
     fusion("host", "crash", "a1")
     assert fusion("chaos", "status", "--json").document["crashed_hosts"] == [{"name": "a1"}]
-    assert "a1 has crashed; run 'fusion chaos heal' to power it on" in fusion("chaos", "status").out
+    assert "host_crash on a1" in fusion("chaos", "status").out
     healed = fusion("chaos", "heal", "--json").document
-    assert [fault["targets"] for fault in healed["healed"]] == [["b1"]]
+    assert [fault["targets"] for fault in healed["healed"]] == [["b1"], ["a1"]]
     assert healed["crashed_hosts"] == [{"name": "a1", "failure": ""}]
     assert fusion("chaos", "heal", "--json").document == {"healed": []}
 
@@ -43,11 +43,19 @@ def test_status_lists_the_crashed_host_that_heal_powers_on(dc, fusion):
 def test_healing_one_fault_leaves_a_crashed_host_off(dc, fusion):
     fusion("host", "crash", "a1")
     fault = fusion("chaos", "inject", "power_off", "b1", "--json").document["id"]
-    assert "still off after a crash: a1" in fusion("chaos", "heal", fault).err
-    by_host_name = fusion("chaos", "heal", "a1")
-    assert by_host_name.code != 0
-    assert "without an ID" in by_host_name.err
-    assert fusion("chaos", "heal", "--all").out == "powered on a1, which had crashed\n"
+    fusion("chaos", "heal", fault)
+    (crash,) = fusion("chaos", "status", "--json").document["faults"]
+    assert (crash["kind"], crash["targets"], crash["acting"]) == ("host_crash", ["a1"], True)
+    assert fusion("chaos", "heal", crash["id"]).code == 0
+    assert fusion("chaos", "status", "--json").document == {"faults": []}
+
+
+def test_a_crashed_host_is_healed_while_time_is_paused(dc, fusion):
+    fusion("time", "pause")
+    fusion("host", "crash", "a1")
+    fusion("time", "advance", "20s")
+    healed = fusion("chaos", "heal", "--json").document
+    assert healed["crashed_hosts"] == [{"name": "a1", "failure": ""}]
 
 
 def test_heal_refuses_an_id_together_with_all(dc, fusion):

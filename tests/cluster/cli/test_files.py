@@ -179,6 +179,8 @@ vms:
         "note: mhz isn't set for web1 to web2, db; assuming 2.1 GHz",
         "note: mhz isn't set for test; assuming 2.6 GHz",
         "note: link isn't set for NICs on b1; assuming 10 Gbit/s",
+        "note: no NIC on b1 has planes: [migration]; assuming a separate 10 Gbit/s migration "
+        "network",
     ]
 
 

@@ -147,7 +147,7 @@ def test_equal_names_stay_apart_and_old_reports_go(fusion: Fusion) -> None:
         assert Path("out", page).is_file()
         assert f'href="{page}"' in Path("out/report.html").read_text()
     assert fusion("chaos", "run", "gone.yaml", "--report", "out").code == 2
-    assert {it.name for it in Path("out").rglob("*.*")} == {
+    assert {it.name for it in Path("out").rglob("[!.]*.*")} == {
         "notes.txt",
         "run.html",
         "repetition.json",
@@ -284,7 +284,7 @@ def test_sigterm_ends_a_survey_with_its_reports(fusion: Fusion, monkeypatch) -> 
     assert (done.code, verdicts()) == (130, ["unfinished"])
     assert Path("out/survey.html").is_file()
     assert fusion("chaos", "survey", "gone.yaml", "--report", "out").code == 2
-    assert not list(Path("out").iterdir())
+    assert list(Path("out").rglob("*")) == [Path("out/.fusion-checksums")]
 
 
 @pytest.mark.parametrize("command", ["validate", "status"])

@@ -142,6 +142,7 @@ def test_the_memory_of_a_host_shows_which_vms_are_slow_and_why(
         total_bytes=8 * gib,
         used_bytes=6 * gib,
         promised_bytes=16 * gib,
+        counted_bytes=8 * gib,
         mechanisms=[
             agent_pb2.HostMemory.Mechanism(
                 name="swapping", active=True, since_s=60.0, reclaimed_bytes=gib
@@ -156,6 +157,7 @@ def test_the_memory_of_a_host_shows_which_vms_are_slow_and_why(
         swapped_bytes=[0, gib],
         needed_bytes=[gib, 3 * gib],
         slower_share=[0.0, 0.25],
+        waiting_share=[0.0, 0.25],
         swap_reads_s=[0.0, 120.0],
     )
     *lines, note = fusion("host", "memory", "cna-01").out.splitlines()

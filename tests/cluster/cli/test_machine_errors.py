@@ -27,7 +27,18 @@ def code_of(line, error):
     return running.run(command, line.split())
 
 
-@pytest.mark.parametrize("line", ["chaos run a", "chaos survey a", "sim a", "study a", "replay a"])
+@pytest.mark.parametrize(
+    "line",
+    [
+        "chaos run a",
+        "chaos survey a",
+        "sim a",
+        "study a",
+        "replay a",
+        "task watch a",
+        "observe a --exit",
+    ],
+)
 @pytest.mark.parametrize(
     ("error", "words"),
     [

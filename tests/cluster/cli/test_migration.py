@@ -15,7 +15,7 @@ from cluster.cli.terminal.task_progress import TaskProgress
 from cluster.rpc.convert import migration_to_message
 from cluster.rpc.v1 import agent_pb2, common_pb2
 from cluster.rpc.v1 import vrm_pb2 as vrm
-from fusion.migration.settings import AdaptiveRate, Compression, MigrationSettings
+from fusion.settings.migration import AdaptiveRate, Compression, MigrationSettings
 from fusion.spec import GIB
 from tests.support.commands.cli_output import Fusion
 from tests.support.commands.cli_vrm import ServedVrm, a_run

@@ -20,6 +20,7 @@ def dc(tmp_path, monkeypatch):
     with Datacenter.simulate(LAB | {"services": SERVICES}, seed=1) as dc:
         dc.time.pause()
         dc.serve_commands()
+        dc.run(0.5)  # so that h1 is declared dead within the next 5 s
         dc.fault("host_crash", "h1")
         dc.run(5)
         yield dc

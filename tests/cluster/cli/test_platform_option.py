@@ -14,8 +14,8 @@ from cluster.files.datacenter import load
 from cluster.files.datacenter.resolved import resolved_text
 from cluster.tools.chaos import file as experiment_file
 from cluster.tools.chaos.live.experiment import difference
-from fusion.availability.platforms import PLATFORMS
 from fusion.availability.timers import default_timers, timers_of
+from fusion.settings.platforms import PLATFORMS
 
 LAB = """\
 platform: proxmox
@@ -48,14 +48,17 @@ def test_defaults_are_no_exception(platform):
 @pytest.mark.parametrize(
     ("keys", "words"),
     [
-        ({}, "a new master); hosts boot in 2m (assumed), and guests boot in 10s (assumed)"),
+        ({}, "a new master); hosts boot in 2m (assumed), and guests boot in 1m (assumed)"),
         ({"storage": {"lease": "125s"}}, "a new master); hosts"),
         ({"storage": {"lease": "90s"}}, "except for storage.lease;"),
         ({"clusters": [{"name": "c", "quorum": False}]}, "except for quorum;"),
         ({"vrm": {"needed_for_ha": True}}, "except for vrm.needed_for_ha;"),
         ({"heartbeat": {"interval": "5m"}}, "except for heartbeat.interval, storage.lease"),
-        ({"platform": "fusioncompute"}, "own (no source was found for FusionCompute's)"),
-        ({"platform": "none", "storage": {"lease": "30s"}}, "own, except for storage.lease;"),
+        ({"platform": "fusioncompute"}, "FusionCompute's (with an assumed lease of 60s);"),
+        (
+            {"platform": "none", "storage": {"lease": "30s"}},
+            "demo timers, except for storage.lease;",
+        ),
     ],
 )
 def test_the_line_names_what_differs_from_the_platform(keys, words):
@@ -95,7 +98,7 @@ def test_unknown_platforms_are_refused(capsys):
 def test_an_exported_state_takes_another_platform(capsys):
     Path("state.json").write_text(resolved_text(load("lab.yaml")))
     assert run(["sim", "state.json", "--for", "20s", "--platform", "none"]) == 0
-    assert "timers are the emulator's own" in " ".join(capsys.readouterr().out.split())
+    assert "timers are demo timers" in " ".join(capsys.readouterr().out.split())
 
 
 def test_the_library_replaces_the_platform():

@@ -26,9 +26,10 @@ PATIENCE_S = 60.0
 IMPORTED = """
 import sys
 from cluster.cli.main import run
+HEAVY = ("ray", "yaml", "numpy", "structlog", "pydantic")
 for command in sys.argv[1:]:
     run(command.split())
-    heavy = [name for name in ("ray", "yaml", "numpy", "structlog") if name in sys.modules]
+    heavy = [name for name in HEAVY if name in sys.modules]
     print(command, heavy, file=sys.stderr)
 """
 

@@ -23,6 +23,9 @@ def served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ServedVr
     monkeypatch.setenv("COLUMNS", "100")
 
     class Services(ServicesServicer):
+        async def ListServiceChanges(self, request, context):
+            return pb.ServiceChanges()
+
         async def ListServices(self, request, context):
             return pb.ListServicesResponse(services=server.vrm.services)
 

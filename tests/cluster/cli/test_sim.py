@@ -146,11 +146,16 @@ def test_balancing_can_be_switched(tmp_path: Path, fusion: Fusion) -> None:
     assert moves("--drs", "off") == moves("--drs", "manual") == 0
 
 
-def test_a_run_that_is_too_short_for_faults_or_orders_says_so(file: str, fusion: Fusion) -> None:
-    said = fusion("sim", file, "--for", "20s", "--faults", "random", "--orders", "1s")
+def test_a_run_that_is_too_short_for_faults_says_so(file: str, fusion: Fusion) -> None:
+    said = fusion("sim", file, "--for", "20s", "--faults", "random")
     assert said.code == 0
     assert "too short for faults, because the last 3m of a run is reserved for recovery" in said.err
-    assert "too short for --orders" in said.err
+
+
+def test_a_short_run_still_has_orders(file: str, fusion: Fusion) -> None:
+    said = fusion("sim", file, "--for", "60s", "--orders", "1s", "--json")
+    without = fusion("sim", file, "--for", "60s", "--json")
+    assert said.document["digest"] != without.document["digest"]
 
 
 FOUND = RunFinding(
@@ -257,7 +262,7 @@ def test_many_seeds_are_tallied_and_recorded_in_a_folder_each(
     command.join(PATIENCE_S)
     assert command.exitcode == 0
     assert said.read_text().splitlines()[1].startswith("2 seeds in ")
-    assert said.read_text().endswith("0 with invariant violations, 0 failed\n")
+    assert said.read_text().splitlines()[1].endswith("0 with invariant violations, 0 failed")
     assert sorted(path.name for path in folder.iterdir()) == ["seed-4", "seed-5"]
     assert fusion("replay", str(folder / "seed-5")).code == 0
 

@@ -17,7 +17,10 @@ def estate(folder, db_memory="64GiB"):
     small = {"vcpus": 1, "memory": "2GiB"}
     content = {
         "platform": "vsphere",
-        "clusters": [{"name": name, "ha": name != "manual"} for name in hosts],
+        "clusters": [
+            {"name": name, "ha": name != "manual", "memory_overcommit": {"counts": "configured"}}
+            for name in hosts
+        ],
         "hosts": [
             {"name": name + "{}", "count": count, "cluster": name, **HOST}
             for name, count in hosts.items()

@@ -30,8 +30,8 @@ def estate(file: Path, vms: int, vm: dict[str, Any] | None = None, **keys: Any) 
         (7, {}, "even without a failure"),
         (3, {"vm": BUSY | {"vcpus": 2}}, ""),
         (3, {"vm": BUSY | {"vcpus": 5}}, "run short of CPU"),
-        (4, {"platform": "vsphere"}, ""),
-        (5, {"platform": "vsphere"}, "over capacity"),
+        (6, {"platform": "vsphere"}, ""),  # 80 % of their memory is in use
+        (7, {"platform": "vsphere"}, "over capacity"),
         (6, {"clusters": [{"name": "c", "memory_overcommit": {"ratio": 1.5}}]}, ""),
         (
             1,

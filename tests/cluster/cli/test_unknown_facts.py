@@ -7,8 +7,8 @@ import yaml
 
 from cluster.files.datacenter import load
 from cluster.tools.survey.yearly.assumptions import unknown_facts
+from fusion.settings.unknowns import UnknownKind
 from fusion.unknowns.implied import implied_unknowns
-from fusion.unknowns.spec import UnknownKind
 
 CEPH = {"name": "tank", "like": "ceph", "copies": 3, "hosts": "h*", "disks": "1TiB"}
 VSAN = {"name": "tank", "like": "vsan", "hosts": "h*", "disks": "1TiB"}

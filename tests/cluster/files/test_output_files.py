@@ -8,7 +8,14 @@ import pytest
 
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.result_files import deliver
-from cluster.files.output_files import Unwritten, replaced_file, write_new_files, write_text
+from cluster.files import output_files
+from cluster.files.output_files import (
+    Unwritten,
+    replaced_file,
+    write_new_files,
+    write_output,
+    write_text,
+)
 
 FULL = Path("/dev/full")
 
@@ -54,3 +61,25 @@ def test_a_result_is_shown_before_its_files_and_keeps_its_code_if_they_are_writt
     assert code == ExitCode.UNWRITTEN
     assert "the disk is full" in capsys.readouterr().err
     assert (tmp_path / "b").read_text() == "b"
+
+
+def test_an_output_stays_ours_if_the_command_dies_before_it_is_replaced(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    file = tmp_path / "report.json"
+    write_output(file, "first")
+    with monkeypatch.context() as patch, pytest.raises(ZeroDivisionError):
+        patch.setattr(output_files, "replaced_file", lambda _: 1 / 0)
+        write_output(file, "second")
+    write_output(file, "third")
+    assert file.read_text() == "third"
+
+
+def test_an_output_that_is_edited_during_the_run_stays(tmp_path: Path) -> None:
+    file = tmp_path / "report.json"
+    write_output(file, "ours")
+    file.write_text("edited")
+    output_files.remove_output(file)
+    with pytest.raises(Unwritten, match="has changed"):
+        write_output(file, "new")
+    assert file.read_text() == "edited"

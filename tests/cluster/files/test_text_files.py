@@ -7,7 +7,7 @@ import pytest
 
 from cluster.files.datacenter import DatacenterFileError, load
 from cluster.files.datacenter.loader import MAX_FILE_BYTES
-from cluster.files.datacenter.reading.text import decoded, read_text
+from cluster.files.datacenter.reading.text import read_text
 from cluster.tools.chaos.file import load as load_experiment
 from fusion.errors import InvalidInput
 from fusion.spec import Trace
@@ -53,18 +53,39 @@ def test_every_marked_encoding_is_read(tmp_path: Path, encoding: str, line_end: 
 @pytest.mark.parametrize(
     ("content", "sentence"),
     [
-        (
-            "a\ncafé".encode("latin-1"),
-            "save it as UTF-8 (the first invalid character is on line 2)",
-        ),
-        ("abc".encode("utf-16-le"), "if it is UTF-16, save it with a byte-order mark"),
-        (b"\xff\xfe\x00", "starts like UTF-16 text, but isn't valid"),
+        ("a\ncafé".encode("latin-1"), "line 2 has an invalid byte after 'caf', .*cp1252"),
+        ("a\r\nb\rcafé".encode("latin-1"), "line 3 has an invalid byte"),
+        ("abc".encode("utf-16-le"), "line 1 has a zero byte .* UTF-16.* with a byte-order mark"),
+        (b"\xff\xfe\x00", "is not UTF-16 text: line 1 .* damaged"),
     ],
 )
-def test_what_is_in_no_such_encoding_is_refused(content: bytes, sentence: str) -> None:
-    with pytest.raises(InvalidInput) as refused:
-        decoded(content)
-    assert sentence in str(refused.value)
+def test_what_is_in_no_such_encoding_is_refused(
+    tmp_path: Path, content: bytes, sentence: str
+) -> None:
+    (file := tmp_path / "datacenter.yaml").write_bytes(content)
+    for loader in (load, load_experiment):
+        with pytest.raises(DatacenterFileError, match=f"{sentence}.* as UTF-8$"):
+            loader(str(file))
+
+
+@pytest.mark.parametrize("text", ["# Büro\n10\n20\n", "time,vm,cpu\n0,Büro,10\n300,Büro,20\n"])
+def test_a_traces_workload_names_its_encoding(tmp_path: Path, text: str) -> None:
+    (tmp_path / "day").mkdir()
+    (tmp_path / "day" / "a").write_bytes(text.encode("cp1252"))
+
+    def samples(keys: str) -> list[float]:
+        written = DATACENTER.replace("trace, file: trace.txt", f"traces, folder: day{keys}")
+        (file := tmp_path / "datacenter.yaml").write_bytes(written.encode())
+        workload = load(str(file)).vms[0].spec.workload
+        assert isinstance(workload, Trace)
+        return list(workload.samples)
+
+    assert samples(", encoding: cp1252") == [10, 20]
+    for keys in ("", ", format: planetlab", ", encoding: ascii"):
+        with pytest.raises(DatacenterFileError, match=r"invalid byte.*the workload's encoding key"):
+            samples(keys)
+    with pytest.raises(DatacenterFileError, match="encoding: 'klingon' is unknown"):
+        samples(", encoding: klingon")
 
 
 def test_a_file_past_the_limit_is_not_read_to_its_end(tmp_path: Path) -> None:

@@ -10,12 +10,14 @@ import pytest
 
 from cluster.cli.main import run
 from cluster.files import tables
+from cluster.files.datacenter import load
 from cluster.files.importers.loads.files import read_loads
 from cluster.files.importers.loads.readings import Hints
 from cluster.files.importers.places import sheets_of
 from cluster.files.importers.rvtools.reader import read_folder
 from cluster.files.importers.tariffs.reader import read_readings
-from cluster.files.tables import Notation, TextFile
+from cluster.files.tables import Notation
+from cluster.files.text_encoding import WrongEncoding
 from cluster.files.traces import formats
 from cluster.tools.console.older_runs import TableRun
 from fusion.errors import InvalidInput
@@ -34,9 +36,10 @@ def saved(file: Path, save: Save, text: str) -> Path:
     return file
 
 
-def of_traces(folder: Path, save: Save, name: str) -> str:
+def of_traces(folder: Path, save: Save, name: str, encoding: str | None = None) -> str:
     file = saved(folder / "t.csv", save, f"time,vm,cpu\n0,{name},10\n300,{name},20\n")
-    return formats.read(file, file.name, formats.recognised(file)).vms[0].name
+    form = formats.recognised(file, encoding)
+    return formats.read(file, file.name, form, encoding=encoding).vms[0].name
 
 
 def of_loads(folder: Path, save: Save, name: str, encoding: str | None = None) -> str:
@@ -80,11 +83,8 @@ FORMS: dict[str, Save] = {
     "utf-16": lambda text: text.encode("utf-16"),
     "utf-16, big end first": lambda text: f"\ufeff{text}".encode("utf-16-be"),
     "utf-32": lambda text: text.encode("utf-32"),
-    "windows-1252": lambda text: text.encode("cp1252"),
-    "windows-1252, late": late,
     "gzip": lambda text: gzip.compress(text.encode()),
     "gzip, utf-16": lambda text: gzip.compress(text.encode("utf-16")),
-    "gzip, windows-1252, late": lambda text: gzip.compress(late(text)),
     "semicolons": lambda text: text.replace(",", ";").encode(),
     "tabs": lambda text: text.replace(",", "\t").encode(),
     "bars": lambda text: text.replace(",", "|").encode(),
@@ -92,14 +92,78 @@ FORMS: dict[str, Save] = {
     "line ends of Windows": lambda text: text.replace("\n", "\r\n").encode(),
     "line ends of Mac OS": lambda text: text.replace("\n", "\r").encode(),
 }
-OF_IMPORTS = [of_loads, of_mean_loads, of_inventory, of_places]
-READERS = [*OF_IMPORTS, of_traces, of_recorded_run]
+OF_IMPORTS = [of_loads, of_mean_loads, of_inventory, of_places, of_traces]
+READERS = [*OF_IMPORTS, of_recorded_run]
 
 
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize("reader", READERS)
 def test_every_reader_takes_every_form(tmp_path: Path, reader: Reader, form: str) -> None:
     assert reader(tmp_path, FORMS[form], "Büro") == "Büro"
+
+
+@pytest.mark.parametrize(
+    ("encoding", "name", "needs_naming"),
+    [
+        ("utf-8", "数据库", False),
+        ("utf-8-sig", "Büro", False),
+        ("utf-16", "数据库", False),
+        ("utf-16-le", "Büro", True),
+        ("cp1252", "Büro", True),
+        ("latin-1", "Société", True),
+        ("cp1250", "Łódź", True),
+        ("cp1251", "Сервер", True),
+        ("gbk", "数据库", True),
+        ("big5", "資料庫", True),
+        ("shift_jis", "サーバー", True),
+    ],
+)
+@pytest.mark.parametrize("reader", OF_IMPORTS)
+def test_a_name_is_read_right_or_refused(
+    tmp_path: Path, reader: Reader, encoding: str, name: str, needs_naming: bool
+) -> None:
+    def save(text: str) -> bytes:
+        return text.encode(encoding)
+
+    assert reader(tmp_path, save, name, encoding) == name
+    if needs_naming:
+        with pytest.raises(WrongEncoding, match=r"is not UTF-8 text: line \d"):
+            reader(tmp_path, save, name)
+    else:
+        assert reader(tmp_path, save, name) == name
+
+
+@pytest.mark.parametrize("save", [late, lambda text: gzip.compress(late(text))])
+@pytest.mark.parametrize("reader", READERS)
+def test_a_late_letter_is_refused_with_its_line(tmp_path: Path, reader: Reader, save: Save) -> None:
+    with pytest.raises(WrongEncoding, match=r"line 13107\d has an invalid byte"):
+        reader(tmp_path, save, "Büro")
+
+
+@pytest.mark.parametrize("source", ["day", "day/t.csv", "day/t.csv.gz"])
+def test_an_import_of_traces_writes_their_encoding(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], source: str
+) -> None:
+    content = "time,vm,cpu\n0,Büro,10\n300,Büro,20\n".encode("cp1252")
+    (tmp_path / "day").mkdir()
+    if source.endswith(".gz"):
+        (tmp_path / source).write_bytes(gzip.compress(content))
+    else:
+        (tmp_path / "day/t.csv").write_bytes(content)
+    command = ["import", str(tmp_path / source), file := str(tmp_path / "estate.yaml")]
+    assert run(command) == 2
+    refusal = " ".join(capsys.readouterr().err.split())
+    assert "line 2 has an invalid byte" in refusal
+    assert refusal.endswith("or name its encoding with --encoding")
+    assert run([*command, "--encoding", "cp1252"]) == 0
+    assert len(load(file).vms) == 1
+
+
+def test_an_optional_sheet_in_a_code_page_is_not_left_out(tmp_path: Path) -> None:
+    folder = export(tmp_path / "export")
+    (folder / "RVTools_tabvCluster.csv").write_bytes("Name,Note\nprod,Büro\n".encode("cp1252"))
+    with pytest.raises(WrongEncoding, match=r"vCluster\.csv is not UTF-8 text: line 2"):
+        read_folder(folder)
 
 
 @pytest.mark.parametrize("form", FORMS)
@@ -127,13 +191,17 @@ def test_imports_take_a_named_encoding(
 
 @pytest.mark.parametrize(
     ("named", "reason"),
-    [("klingon", "is unknown"), ("hex", "is unknown"), ("ascii", "is not valid ascii text")],
+    [
+        ("klingon", "^--encoding: .* is unknown"),
+        ("hex", "^--encoding: .* is unknown"),
+        ("ascii", "is not ASCII text: line .* another encoding"),
+    ],
 )
 @pytest.mark.parametrize("reader", OF_IMPORTS)
 def test_a_wrong_encoding_is_refused(
     tmp_path: Path, reader: Reader, named: str, reason: str
 ) -> None:
-    with pytest.raises(InvalidInput, match=f"^--encoding: .* {reason}"):
+    with pytest.raises(InvalidInput, match=reason):
         reader(tmp_path, str.encode, "Büro", named)
 
 
@@ -177,15 +245,12 @@ def test_the_sheets_of_an_export_may_be_gzipped(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("before", range(BLOCK - 5, BLOCK + 1))
-@pytest.mark.parametrize(("encoding", "assumed"), [("utf-8", ""), ("cp1252", "cp1252")])
-def test_letters_and_line_ends_may_cross_blocks(
-    tmp_path: Path, before: int, encoding: str, assumed: str
-) -> None:
+@pytest.mark.parametrize("encoding", ["utf-8", "cp1252"])
+def test_letters_and_line_ends_may_cross_blocks(tmp_path: Path, before: int, encoding: str) -> None:
     lines = ["x" * before + "€", "ü" * 2 * BLOCK, "é"]
     (tmp_path / "t").write_bytes("\r\n".join(lines).encode(encoding))
-    with tables.TextFile(tmp_path / "t") as file:
+    with tables.open_lines(tmp_path / "t", encoding) as file:
         assert "".join(file).split("\n") == lines
-    assert file.assumed_encoding == assumed
 
 
 def test_the_beginning_of_a_file_is_read_without_its_rest(tmp_path: Path) -> None:
@@ -197,8 +262,8 @@ def test_the_beginning_of_a_file_is_read_without_its_rest(tmp_path: Path) -> Non
 def test_the_limit_of_size_applies_to_the_unpacked_file(tmp_path: Path) -> None:
     (tmp_path / "t").write_bytes(gzip.compress(b"0,1\n" * (1 << 19)))
     with (
-        tables.TextFile(tmp_path / "t", most_bytes=1 << 20) as file,
         pytest.raises(InvalidInput, match="is too large; the limit is 1 MiB"),
+        tables.open_lines(tmp_path / "t", most_bytes=1 << 20) as file,
     ):
         list(file)
 
@@ -206,16 +271,16 @@ def test_the_limit_of_size_applies_to_the_unpacked_file(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("content", "sentence"),
     [
-        ("a,b\nweb".encode("utf-16") + b"\x00\xd8x\x00", "not valid UTF-16 after 'a,b.+web'"),
-        ("a,b\nweb".encode("utf-16")[:-1], "not valid UTF-16"),
-        (b"\xef\xbb\xbfa,b\nB\xfcro\n", "not valid UTF-8 after 'a,b.+B'"),
-        ("ü\n".encode() + b"a,b\n" * 40_000 + b"B\xfcro\n", "not valid UTF-8.*--encoding"),
-        (b"a,b\n\x81\x8d\n", "not valid CP1252.*--encoding"),
+        ("a,b\nweb".encode("utf-16") + b"\x00\xd8x\x00", "not UTF-16 text: line 2 .* after 'web'"),
+        ("a,b\nweb".encode("utf-16")[:-1], "not UTF-16 text: line 2 .* damaged"),
+        (b"\xef\xbb\xbfa,b\nB\xfcro\n", "not UTF-8 text: line 2 .* after 'B'.* damaged"),
+        ("ü\n".encode() + b"a,b\n" * 40_000 + b"B\xfcro\n", "not UTF-8 text: line 40002 "),
+        (b"a,b\n\x81\x8d\n", "not UTF-8 text: line 2 .* code page"),
     ],
     ids=["half a pair", "cut off", "marked", "two encodings", "another encoding"],
 )
 def test_damaged_letters_are_refused(tmp_path: Path, content: bytes, sentence: str) -> None:
     file = tmp_path / "table.csv"
     file.write_bytes(content)
-    with pytest.raises(InvalidInput, match=sentence), TextFile(file) as lines:
+    with pytest.raises(InvalidInput, match=sentence), tables.open_lines(file) as lines:
         list(lines)

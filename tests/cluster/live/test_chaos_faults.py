@@ -14,17 +14,19 @@ from pathlib import Path
 
 import pytest
 
+from cluster.files.datacenter import load
 from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import alive, identify, myself, stopped
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.run.saved_datacenter import save_datacenter
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, NotFound, Refused
-from tests.support.launches.live_launch import free_address
+from tests.support.launches.live_launch import datacenter_file, free_address
 
 SLEEP = [sys.executable, "-c", "import time; time.sleep(600)"]
 HANG = Fault(FaultKind.HOST_HANG, 0.0, 30.0, ("cna-01",))
@@ -42,6 +44,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, child: RecordedProcess)
     """Return a datacenter whose host cna-01 is ``child``; cna-02 has no process here."""
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))
     (tmp_path / "run").mkdir()
+    save_datacenter(load(datacenter_file(tmp_path, "small")), tmp_path / "run")
     state = RunState(
         datacenter="small",
         folder=str(tmp_path / "run"),
@@ -233,10 +236,3 @@ def test_a_fault_that_has_failed_to_begin_is_not_kept_for_a_repetition(run: RunS
         [],
         (),
     )
-
-
-def test_machines_that_an_older_version_has_launched_get_no_fault(run: RunState) -> None:
-    run = replace(run, ray_address="auto", tls={"ca": "", "certificate": "", "key": ""})
-    with pytest.raises(Refused, match="an older version"):
-        with_injector(run, lambda injector: injector.inject(HANG))
-    assert not stopped(run.processes[0])

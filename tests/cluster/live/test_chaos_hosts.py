@@ -13,10 +13,13 @@ import pytest
 
 from cluster.live.actors.host_faults import HostFaults
 from cluster.live.chaos.injector import LiveInjector
+from cluster.live.chaos.taken_over import end_crashes
 from cluster.live.network.network import LiveNetwork
-from cluster.live.run.fault_registry import WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
+from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import myself, parent
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.timing.clock import LiveClock
 from cluster.roles.agent.agent import Agent
 from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
@@ -176,10 +179,24 @@ def with_machine(
 def test_a_crashed_host_is_not_switched_off_again(run: RunState) -> None:
     async def play(injector: LiveInjector, machine: Machine) -> None:
         del machine.on["cna-01"]
-        machine.crashes.append(power_pb2.PowerList.Crash(host="cna-01", by_operator=True))
+        machine.crashes.append(power_pb2.PowerList.Crash(host="cna-01"))
         await injector.heal(await injector.inject(Fault(FaultKind.POWER_OFF, 0, 0, ("cna-01",))))
 
     assert with_machine(run, play).orders == []
+
+
+def test_an_operator_ends_only_the_lasting_crashes_of_one_host(run: RunState) -> None:
+    crash = Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("cna-01",))
+    others = [
+        WrittenFault("", replace(crash, targets=("cna-01", "cna-02")), None),
+        WrittenFault("", replace(crash, kind=FaultKind.POWER_OFF), None),
+        WrittenFault("", crash, myself("an experiment")),
+    ]
+    records = FaultRegistry(Path(run.folder))
+    ended, *kept = map(records.add, [WrittenFault("", crash, None), *others])
+    asyncio.run(end_crashes(Path(run.folder), LiveClock.of_wall(), "cna-01"))
+    assert [each.name for each in records.faults()] == [each.name for each in kept]
+    assert list(HealedFaults(Path(run.folder)).by_name()) == [ended.name]
 
 
 def test_a_host_is_powered_off_in_good_order_until_it_is_healed(run: RunState) -> None:
@@ -196,7 +213,7 @@ def test_a_host_is_powered_off_in_good_order_until_it_is_healed(run: RunState) -
         assert machine.on == {"cna-01": 2, "cna-02": 1}
 
     machine = with_machine(run, play)
-    assert machine.orders == ["off cna-01", "off cna-01", "on cna-01"]
+    assert machine.orders == ["off cna-01", "on cna-01"]
 
 
 def test_a_host_without_power_stays_off(run: RunState) -> None:

@@ -108,7 +108,7 @@ def test_beyond_loopback_a_login_takes_the_place_of_the_token(run: RunState) -> 
 def test_commands_say_why_there_is_no_console(run: RunState) -> None:
     assert "console.log" in reason_of_absence(run)
     (Path(run.folder) / "console-token").unlink()
-    assert "an older version" in reason_of_absence(run)
+    assert "serve_console()" in reason_of_absence(run)
     assert "when it is up" in reason_of_absence(replace(run, phase="launching"))
 
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import socket
 import stat
 import threading
+import warnings
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -19,6 +21,7 @@ from cluster.live.libvirt.frames import KEEPALIVE, LARGEST, OK, head_of
 from tests.support.frontends.libvirt_clients import ServedHosts, served_hosts
 from tests.support.frontends.libvirt_messages import RawClient, call, error, ping, results
 from tests.support.launches.live_launch import free_address
+from tests.support.launches.other_user import NOBODY, needs_root, socket_of
 
 pytestmark = pytest.mark.timeout(120)
 
@@ -130,8 +133,9 @@ def test_five_orders_of_a_client_run_beside_its_other_calls(served: ServedHosts)
         assert len(gate.begun) == len(machines)
 
 
-@pytest.mark.filterwarnings("error")
 def test_client_that_leaves_ends_its_orders(served: ServedHosts) -> None:
+    gc.collect()  # what earlier tests have left
+    warnings.simplefilter("error")  # pytest restores the filters
     gate = Gate(served)
     domain = described(served.hosts["cna-01"].named("web-01"))
     with RawClient(served.path()) as client:
@@ -165,6 +169,17 @@ def test_sockets_have_their_modes(served: ServedHosts) -> None:
     with RawClient(served.path("cna-01-ro")) as client:
         client.send(call("DomainShutdown", described(served.hosts["cna-01"].named("web-01"))))
         assert error(client.receive())[0] == 29
+
+
+@needs_root
+def test_tcp_port_refuses_other_users(served: ServedHosts, tmp_path: Path) -> None:
+    address, port = free_address().split(":")
+    one = sockets.HostSockets(served.hosts["cna-01"], tmp_path / "more", int(port))
+    served.thread.run(one.open()).result()
+    with socket_of(NOBODY) as client:
+        client.connect((address, int(port)))
+        assert client.recv(100) == b""
+    served.thread.loop.call_soon_threadsafe(one.close)
 
 
 def test_tcp_port_is_only_on_loopback(served: ServedHosts, tmp_path: Path) -> None:

@@ -84,9 +84,22 @@ def new_store() -> sqlite3.Connection:
     return store
 
 
-def supply_with(workshop: Workshop, store: sqlite3.Connection) -> PowerSupply:
+def supply_with(
+    workshop: Workshop, store: sqlite3.Connection, ended: list[str] | None = None
+) -> PowerSupply:
+    async def end_crashes(name: str) -> None:
+        if ended is not None:
+            ended.append(name)
+
     network = LiveNetwork(lambda name: f"nowhere for {name}")
-    return PowerSupply(CHASSIS, workshop.start, network, Incarnations(store), time.monotonic)
+    return PowerSupply(
+        CHASSIS,
+        workshop.start,
+        network,
+        Incarnations(store),
+        time.monotonic,
+        end_crashes=end_crashes,
+    )
 
 
 def test_on_starts_one_process_and_repeats_its_answer(
@@ -109,38 +122,39 @@ def test_off_ends_the_process_and_tells_what_ended(supply: PowerSupply, workshop
 
 
 @pytest.mark.parametrize(
-    ("steps", "by_operator"),
+    ("steps", "crashed", "crashes_ended"),
     [
-        ("crash", [True]),
-        ("crash crash", [True]),
-        ("die", [False]),
-        ("die crash", [True]),
-        ("off", []),
-        ("off crash", []),
-        ("crash off", []),
-        ("crash on", []),
-        ("crash on die", [False]),
+        ("die", ["a"], []),
+        ("off", [], []),
+        ("on", [], []),
+        ("die off", [], ["a"]),
+        ("die on", [], ["a"]),
+        ("die on die", ["a"], ["a"]),
+        ("die remove", [], ["a"]),
     ],
 )
-def test_crashes_are_told_from_orderly_shutdowns_also_by_the_next_supply(
-    workshop: Workshop, steps: str, by_operator: list[bool]
+def test_a_crash_lasts_until_the_host_is_switched_or_removed(
+    workshop: Workshop, steps: str, crashed: list[str], crashes_ended: list[str]
 ) -> None:
-    store = new_store()
-    supply = supply_with(workshop, store)
+    store, ended = new_store(), list[str]()
+    supply = supply_with(workshop, store, ended)
 
     async def play() -> None:
-        for step in ("on", *steps.split()):
-            if step == "on":
-                await supply.on("a")
-            elif step == "die":
+        await supply.on("a")
+        ended.clear()
+        for step in steps.split():
+            if step == "die":
                 workshop.started[-1].died()
+            elif step == "remove":
+                hosts = {each.name for chassis in CHASSIS for each in chassis.hosts}
+                await supply.change_hosts(CHASSIS, hosts - {"a"})
             else:
-                await supply.off("a", by_operator=step == "crash")
+                await getattr(supply, step)("a")
 
     asyncio.run(play())
-    assert [crash.by_operator for crash in supply.crashes()] == by_operator
-    if by_operator:
-        assert supply_with(workshop, store).crashes() == supply.crashes()
+    assert (supply.crashed, ended) == (crashed, crashes_ended)
+    if crashed:
+        assert supply_with(workshop, store).crashed == crashed
 
 
 def test_hosts_without_power_are_listed(supply: PowerSupply, workshop: Workshop) -> None:

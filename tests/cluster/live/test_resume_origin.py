@@ -23,7 +23,7 @@ from cluster.live.launch.preparation import prepare
 from cluster.live.resume import runs, saving
 from cluster.live.resume.inputs import inputs_of
 from cluster.live.resume.origin import find_origin
-from cluster.live.resume.places import state_folder
+from cluster.live.resume.places import set_aside_unrelated, state_folder
 from cluster.live.resume.restoring import restored
 from cluster.live.run import run_state
 from cluster.live.run.ending import save_end
@@ -105,6 +105,48 @@ def test_the_newer_of_the_last_run_and_the_kept_state_is_resumed() -> None:
     assert find_origin("small", "").folder == second
     assert find_origin("small", "kept").folder == kept
     assert find_origin("", str(first)).folder == first
+
+
+def resumed_run(number: int, origin: Path) -> Path:
+    folder = ended_run(number, at_s=90.0)
+    with restored(find_origin("", str(origin)), OPTIONS) as stores:
+        stores.record.save(folder)
+    return folder
+
+
+def test_the_kept_state_is_set_aside_unless_the_run_descends_from_it() -> None:
+    first = ended_run(1)
+    earlier = saved(first, "earlier")
+    with closing(sqlite3.connect(store_file(first, "vrm"))) as store:  # a change in a pause
+        store.execute("CREATE TABLE later (number)")
+    kept = saved(first, "kept")
+    child = resumed_run(2, kept)
+    for descendant in (first, child, resumed_run(3, saved(child, "later")), resumed_run(4, first)):
+        assert set_aside_unrelated(kept, descendant) is None
+    asides = set()
+    for unrelated in (ended_run(5), resumed_run(6, earlier)):
+        before = read_state(saved(first, "kept")).manifest
+        asides.add(aside := set_aside_unrelated(kept, unrelated))
+        assert (read_state(aside).manifest, kept.exists()) == (before, False)
+    assert len(asides) == 2
+
+
+def test_a_file_resumes_its_own_state_after_another_file_with_its_name(capsys) -> None:
+    own = ended_run(1)
+    kept = saved(own, "kept")
+    Path("design.yaml").write_text("base: small.yaml\nseed: 77\n")
+    design, other = load("design.yaml"), ended_run(2, seed=77)
+    LaunchRecord(inputs_of("design.yaml", design, OPTIONS), boot_identity()).save(other)
+    aside = set_aside_unrelated(kept, other)
+    saved(other, "kept")
+    assert find_origin("design.yaml", "").folder == kept
+    assert find_origin("small.yaml", "").folder == aside
+    Path("moved.yaml").write_text(Path("small.yaml").read_text())
+    assert find_origin("moved.yaml", "").folder == aside
+    with pytest.raises(Refused, match=r"launched from .*design.yaml, not from small.yaml"):
+        find_origin("small.yaml", "kept")
+    report_origin(run_state.RunState("small", str(ended_run(3)), myself("launcher"), "up"))
+    assert f"--state {aside.name}" in " ".join(capsys.readouterr().err.split())
 
 
 @pytest.mark.parametrize("phase", ["launching", "up"])

@@ -89,6 +89,7 @@ NEWS = [
     ("Register", registered(incarnation=HUGE), "hosts.incarnation: 18446744073709551615"),
     ("Register", registered(sequence=HUGE), "sequence: 18446744073709551615"),
     ("Register", registered(epoch=[HUGE]), "vms.epoch: 18446744073709551615"),
+    ("Register", registered(epoch=[]), "columns have different lengths"),
     ("Register", registered(state=[77]), "vms.state: unknown state 77"),
     ("Report", reported(HUGE), "memory_used_bytes: 18446744073709551615"),
 ]

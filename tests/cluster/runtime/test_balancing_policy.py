@@ -14,7 +14,7 @@ from cluster.simulated.runs.record import record
 from cluster.simulated.runs.run import RunRequest
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import Automation, BalancingSettings
+from fusion.settings.balancing import Automation, BalancingSettings
 from fusion.spec import Datacenter
 from tests.support.placement.balancing_states import Host, Scene, Vm
 from tests.support.placement.balancing_world import CROWDED, INTERVAL_S, balanced, crowded

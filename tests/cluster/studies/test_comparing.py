@@ -23,7 +23,7 @@ def test_own_decisions_are_compared_with_policies(tmp_path):
         consolidate.measures["energy_kwh"].value - stay.measures["energy_kwh"].value
     )
     files = sorted(file.name for file in (tmp_path / "out").iterdir())
-    assert files == ["course.csv", "policies.csv", "report.html"]
+    assert files == [".fusion-checksums", "course.csv", "policies.csv", "report.html"]
 
 
 def test_the_first_failure_ends_the_comparison():

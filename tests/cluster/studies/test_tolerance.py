@@ -64,7 +64,8 @@ def passes_losses(fusion, file):
         (two_hosts() | {"clusters": [{"name": "c", "rules": [APART]}]}, "rule"),
         (two_hosts("4GiB"), None),
         (two_hosts("5GiB"), "host"),
-        (two_hosts("5GiB") | {"platform": "vsphere"}, "memory"),
+        (two_hosts("5GiB") | {"platform": "vsphere"}, None),  # 4 GiB are in use
+        (two_hosts("6GiB") | {"platform": "vsphere"}, "memory"),
         (two_hosts(percent=50), None),
         (two_hosts(percent=60), "cpu"),
         (two_hosts() | {"platform": "proxmox"}, "quorum"),

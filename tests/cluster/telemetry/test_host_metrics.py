@@ -15,11 +15,11 @@ from cluster.telemetry.metrics.hosts import HostMetrics
 from fusion.fleet.fleet import Fleet
 from fusion.fleet.sharing import shared_memory
 from fusion.fleet.view import FleetView
-from fusion.hosts.compute.spec import Scheduler
 from fusion.hosts.memory.sharing import MemoryOrigin
-from fusion.hosts.numa.spec import HostNuma, VmNuma
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.numa import HostNuma, VmNuma
+from fusion.settings.scheduler import Scheduler
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
-from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 HOSTS = (
     HostSpec("cna-01", "production", "r1", 1, 4, 2500.0, 16 * GIB, NO_DOM0),

@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 from fusion.agents.clusters import draft_of
 from fusion.agents.columns import HOST_COLUMNS, VM_COLUMNS
 from fusion.policy.balancing.draft import Draft
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
 from fusion.policy.balancing.state import Reason
+from fusion.settings.balancing import Rule, RuleKind, Strength
 from tests.support.placement.balancing_states import Host, Scene, Vm, random_scene
 
 MUST = Strength.MUST

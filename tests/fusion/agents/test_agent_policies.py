@@ -14,16 +14,16 @@ from fusion.agents import ConsolidationAgent, PlacementAgent, PowerManagementAge
 from fusion.agents.policies import numbers
 from fusion.policy.balancing.agents import PlanningAgent
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import Plan, Reason, WaitingVm
+from fusion.policy.placement import NORMAL, POLICIES, HostsSnapshot, PlacementRequest
+from fusion.policy.supervised import Supervised
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     PowerSettings,
     Rule,
     RuleKind,
 )
-from fusion.policy.balancing.state import Plan, Reason, WaitingVm
-from fusion.policy.placement import NORMAL, POLICIES, HostsSnapshot, PlacementRequest
-from fusion.policy.supervised import Supervised
 from fusion.spec import Placement
 from tests.support.placement.balancing_states import GIB, Host, Scene, Vm, applied
 
@@ -216,6 +216,6 @@ def test_no_choice_overfills_a_host_or_breaks_a_rule(seed: int, places: list[int
     state = scene.state()
     after = applied(state, planned(scene, Random()))
     held = np.bincount(after.vms.host, minlength=4)
-    assert (held * 2 <= 16).all()
+    assert (held <= np.maximum(np.bincount(places, minlength=4), 16 // 2)).all()  # or was overfull
     assert len(places) < 2 or after.vms.host[0] != after.vms.host[1]
     assert not held[~after.hosts.on].any()

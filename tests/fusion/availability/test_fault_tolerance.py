@@ -7,12 +7,12 @@ import math
 import pytest
 
 from fusion.availability.fault_tolerance.overhead import CopySpeed, overhead, slowdown
-from fusion.availability.fault_tolerance.settings import PairSettings, pair_violations
 from fusion.availability.fault_tolerance.silence import Silence
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.hosts.memory.spec import GuestMemory, WriteSet
-from fusion.migration.settings import Compression
 from fusion.migration.wire import Path
+from fusion.settings.fault_tolerance import PairSettings, pair_violations
+from fusion.settings.guest_memory import GuestMemory, WriteSet
+from fusion.settings.migration import Compression
 from fusion.spec import GIB, Constant, CpuQos, VmSpec
 from tests.fusion.fleet.test_fleet import HOST, fleet_of
 

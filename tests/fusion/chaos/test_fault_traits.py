@@ -39,7 +39,6 @@ TRAITS = {
     "stops_array": "array_crash array_hang",
     "destroys_host_disks": "disk_loss",
     "destroys_node_disk": "vrm_node_loss array_node_loss",
-    "guest_detection_s": "guest_hang",
     "model_only": "slow_host clock_offset load_burst guest_network_hog",
     "only_target": "vrm_crash vrm_hang gateway_crash gateway_hang site_loss",
 }

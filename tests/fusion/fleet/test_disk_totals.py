@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from fusion.fleet.disks import DiskTotals
 from fusion.fleet.fleet import Fleet
+from fusion.settings.disk_loads import DiskLoad, DiskRate
 from fusion.spec import Constant, CpuQos
-from fusion.storage.load_spec import DiskLoad, DiskRate
 from fusion.vms.states import VmState
 from tests.fusion.storage.test_disk_load import desktop
 from tests.support.worlds.vrm_world import host

@@ -5,8 +5,8 @@ import pytest
 from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.guest_record.outages import GuestOutage, OutageStep
 from fusion.errors import Refused
+from fusion.settings.guest_faults import GuestFault
 from fusion.vms.guest_faults.disk_wait import DiskWait
-from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.states import VmState
 from tests.fusion.fleet.test_fleet import vms
 from tests.fusion.fleet.test_fleet_faults import NAME, booted

@@ -12,7 +12,7 @@ from fusion.fleet.vm_counters import VmCounters
 from fusion.hosts.memory.places import Mechanism
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.hosts.memory.sharing import MemoryOrigin
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
 
 HOST = HostSpec("cna-01", "c", "r", 1, 8, 2600.0, 8 * GIB, NO_DOM0, memory_ratio=2.0)

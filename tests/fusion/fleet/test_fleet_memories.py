@@ -7,7 +7,7 @@ import pytest
 from fusion.errors import NotFound
 from fusion.fleet.fleet import Fleet
 from fusion.hosts.memory.ram import GuestRam, ReceivedRam
-from fusion.hosts.memory.spec import GuestMemory, WriteSet
+from fusion.settings.guest_memory import GuestMemory, WriteSet
 from fusion.spec import GIB, Constant, CpuQos, VmSpec
 from tests.fusion.fleet.test_fleet import HOST, fleet_of
 

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.fleet.fleet import Fleet
 from fusion.fleet.vm_counters import VmCounters
-from fusion.hosts.memory.spec import GuestMemory
+from fusion.settings.guest_memory import GuestMemory
 from fusion.spec import GIB, Bursts, Constant, CpuQos, VmSpec
 from fusion.vms.states import VmState
 from tests.fusion.fleet.test_fleet import HOST, VM, fleet_of, running, vms

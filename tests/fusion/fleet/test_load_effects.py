@@ -12,9 +12,9 @@ from fusion.fleet.fleet import Fleet
 from fusion.fleet.load_effects import AwaitedVms
 from fusion.fleet.numa import SETTLES_S
 from fusion.fleet.vm_counters import VmCounters
-from fusion.hosts.compute.spec import Scheduler
-from fusion.hosts.memory.spec import GuestMemory
-from fusion.hosts.numa.spec import HostNuma
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.numa import HostNuma
+from fusion.settings.scheduler import Scheduler
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, Sine, Step, VmSpec, Workload
 
 HOST = HostSpec("h", "c", "r", 1, 8, 2000.0, 32 * GIB, NO_DOM0)

@@ -11,7 +11,6 @@ from hypothesis import strategies as st
 from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.guest_record.outages import GuestOutage, OutageStep
 from fusion.availability.services.outages import Outage
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState
 from fusion.availability.services.tracker import ServiceTracker
 from fusion.base.periods import joined
@@ -23,6 +22,7 @@ from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import cause_rows, format_causes, format_need
 from fusion.health.faults import InjectedFault
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 from fusion.spec import ClusterSpec, Datacenter
 
 DB = ServiceGroup(GroupKind.ALL, "db", ("db",))
@@ -200,3 +200,18 @@ def test_phases_and_rows_add_up_to_the_downtime(silences, waits):
             )
             assert all(a.to_s <= b.from_s for a, b in pairwise(account.phases))
             assert account.is_open == states[-1].state.is_outage
+
+
+@pytest.mark.parametrize(
+    ("waits", "lag", "is_marked"),
+    [
+        ([], (9.5, 9.9), True),
+        ([], (50.0, 55.0), False),
+        ([wait("fencing", 10, 18), wait("guest-boot", 18, 20)], (9.5, 9.9), False),
+        ([wait("fencing", 10, 18), wait("guest-boot", 18, 20)], (10.0, 18.0), True),
+    ],
+)
+def test_an_outage_that_a_late_process_could_explain_is_marked(waits, lag, is_marked):
+    facts = facts_of({"db": [(10, 20)]}, *waits, lags=[lag], guests=None)
+    first = all_accounts(facts)[0].phases[0]
+    assert ("overloaded machine" in first.wait.detail) is is_marked

@@ -12,10 +12,10 @@ from hypothesis import strategies as st
 from fusion.errors import Refused
 from fusion.fleet.fleet import Fleet
 from fusion.hosts.gpus.sharing import fair_shares
-from fusion.hosts.gpus.spec import HostGpus
 from fusion.policy.bounds import Bounds
 from fusion.policy.launch import empty
 from fusion.policy.placement import POLICIES, place_all
+from fusion.settings.gpus import HostGpus
 from fusion.spec import (
     GIB,
     NO_DOM0,

@@ -11,11 +11,11 @@ from hypothesis import strategies as st
 
 from fusion.fleet.fleet import Fleet
 from fusion.fleet.numa import NumaUse
-from fusion.hosts.memory.spec import GuestMemory
 from fusion.hosts.numa.balance import next_move
 from fusion.hosts.numa.placement import Guest, Node, choose, divided
 from fusion.hosts.numa.rules import format_numbers, parse_numbers
-from fusion.hosts.numa.spec import ANY_NODE, HostNuma, VmNuma
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.numa import ANY_NODE, HostNuma, VmNuma
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
 
 MHZ = 2000.0

@@ -9,8 +9,8 @@ from __future__ import annotations
 import pytest
 
 from fusion.fleet.fleet import Fleet
-from fusion.hosts.memory.spec import GuestMemory
-from fusion.hosts.numa.spec import HostNuma
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.numa import HostNuma
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
 
 MHZ = 2000.0

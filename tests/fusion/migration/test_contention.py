@@ -8,12 +8,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.hosts.memory.spec import GuestMemory
 from fusion.migration.contention import Transfer, duration_s, endings
 from fusion.migration.endpoints import Endpoint
 from fusion.migration.forecast import Guest
 from fusion.migration.goodput import goodput_bytes_s
-from fusion.migration.settings import HANDOVER_S, AdaptiveRate, Compression, MigrationSettings
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.migration import HANDOVER_S, AdaptiveRate, Compression, MigrationSettings
 from fusion.spec import GIB, NO_DOM0, HostSpec, Nic
 from tests.support.migration.lone_migration import forecast
 

@@ -11,20 +11,20 @@ from hypothesis import strategies as st
 
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.hosts.memory.ram import GuestRam, PageBatch
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix, WriteSet
 from fusion.migration.forecast import Sent, rest
 from fusion.migration.goodput import WIRE_EFFICIENCY, goodput_bytes_s
 from fusion.migration.packing import packed
 from fusion.migration.page_cost import cost_of
 from fusion.migration.precopy import LastRound, Precopy, RoundFacts, SendRound
-from fusion.migration.settings import (
+from fusion.migration.wire import DEVICE_STATE_BYTES, Cost, Path
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix, WriteSet
+from fusion.settings.migration import (
     HANDOVER_S,
     AdaptiveRate,
     Compression,
     MigrationSettings,
     NoConvergence,
 )
-from fusion.migration.wire import DEVICE_STATE_BYTES, Cost, Path
 from tests.support.migration.lone_migration import forecast
 
 MIB = 1 << 20

@@ -1,7 +1,7 @@
 """Slots for simultaneous migrations."""
 
-from fusion.migration.settings import MigrationSettings
 from fusion.migration.slots import MigrationSlots
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import ClusterSpec
 
 

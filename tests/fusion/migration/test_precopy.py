@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.migration.precopy import GiveUp, LastRound, Precopy, PrecopyStep, RoundFacts, SendRound
-from fusion.migration.settings import AdaptiveRate, MigrationSettings, NoConvergence
+from fusion.settings.migration import AdaptiveRate, MigrationSettings, NoConvergence
 
 MIB = 1 << 20
 MEMORY_BYTES = 1000 * MIB

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.migration.result import MigrationResult, timing_phrase, transfer_phrases
-from fusion.migration.settings import Compression
 from fusion.migration.wire import DEVICE_STATE_BYTES, PAGE_HEADER_BYTES, ZERO_PAGE_BYTES, Cost
+from fusion.settings.guest_memory import PAGE_BYTES
+from fusion.settings.migration import Compression
 
 
 def a_result(*, data_pages=1000, zero_pages=0, ratio=4, compression=Compression.ZSTD, **others):

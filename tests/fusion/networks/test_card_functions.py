@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import numpy as np
 
-from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.card_functions import PER_CARD
 from fusion.policy.launch import empty
 from fusion.policy.migration_checks import check_destination
 from fusion.policy.migration_facts import HostFacts, VmFacts
 from fusion.policy.placement import POLICIES, PlacementRequest, place_all
+from fusion.settings.vnics import VnicKind
 from fusion.spec import ClusterSpec, Nic, Placement, VmSpec, Vnic
 from fusion.vms.states import VmState
 from tests.support.worlds.vrm_world import host, vm

@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 
 from fusion.networks.traffic.latencies import classes_of, percentiles_s
 from fusion.networks.traffic.results import MOST_GAPS, Gap, RequestResults
-from fusion.networks.traffic.specification import RequestSpec, Traffic, TrafficIndex, TransferSpec
 from fusion.networks.traffic.totals import TrafficTotals
+from fusion.settings.traffic import RequestSpec, Traffic, TrafficIndex, TransferSpec
 
 REQUESTS = tuple(RequestSpec("sql", f"web-{k}", "db", 80) for k in range(3))  # gaps: above 3 s
 LOST = math.inf

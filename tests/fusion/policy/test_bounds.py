@@ -8,9 +8,9 @@ from typing import Any
 import numpy as np
 import pytest
 
-from fusion.hosts.gpus.spec import HostGpus
-from fusion.hosts.numa.spec import HostNuma, VmNuma
 from fusion.policy.bounds import Bounds, spares
+from fusion.settings.gpus import HostGpus
+from fusion.settings.numa import HostNuma, VmNuma
 from fusion.spec import Admission, AdmissionKind, Vnic
 from tests.support.migration.migration_facts import PRODUCTION, a_host, a_vm
 

@@ -11,8 +11,6 @@ from hypothesis import strategies as st
 
 from fusion.base.reasons import is_lack_of_room
 from fusion.hosts.states import HostState
-from fusion.migration.settings import MigrationSettings
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.destinations import choose, why_nowhere
 from fusion.policy.evacuation import EvacuationPlan, evacuation
 from fusion.policy.migration_checks import check_destination
@@ -20,6 +18,8 @@ from fusion.policy.migration_facts import HostFacts, VmFacts
 from fusion.policy.obstacles import obstacles_of
 from fusion.policy.placement import POLICIES
 from fusion.policy.rules import Tenancy, rules_of
+from fusion.settings.balancing import Rule, RuleKind
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import CpuQos, Placement
 from fusion.vms.states import VmState
 from tests.support.migration.migration_facts import PRODUCTION, a_host, a_vm, with_spec

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.errors import InvalidInput
-from fusion.policy.hibernation_plan import (
+from fusion.settings.hibernation import (
     WEEK_MINUTES,
     HibernationPlan,
     Turn,

@@ -7,11 +7,11 @@ from dataclasses import replace
 import pytest
 
 from fusion.hosts.states import HostState
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
 from fusion.policy.launch import place_initially
 from fusion.policy.placement import POLICIES, HostsSnapshot, PlacementRequest, place_all
 from fusion.policy.rules import Tenancy
 from fusion.policy.snapshot import companions
+from fusion.settings.balancing import Rule, RuleKind, Strength
 from fusion.spec import GIB, Placement
 from tests.fusion.policy.test_placement import snapshot
 

@@ -7,12 +7,12 @@ from dataclasses import replace
 
 import pytest
 
-from fusion.hosts.devices.cards import VnicKind
+from fusion.hosts.cpu_models import has_all_of
 from fusion.hosts.states import HostState
-from fusion.migration.settings import AdaptiveRate, MigrationSettings
-from fusion.policy.cpu_models import has_all_of
 from fusion.policy.migration_checks import check, refusal, settings_fault
 from fusion.policy.migration_facts import HostFacts, VmFacts
+from fusion.settings.migration import AdaptiveRate, MigrationSettings
+from fusion.settings.vnics import VnicKind
 from fusion.spec import GIB, ClusterSpec, CpuQos, HostSpec, Vnic
 from fusion.vms.states import VmState
 from tests.support.migration.migration_facts import PRODUCTION, a_host, a_vm, with_spec

@@ -10,12 +10,12 @@ import pytest
 
 from fusion.hosts.states import HostState
 from fusion.policy.availability.restarts import Waiting, next_turns
-from fusion.policy.balancing.settings import Across, Rule, RuleKind, Strength
 from fusion.policy.destinations import choose
 from fusion.policy.migration_facts import snapshot_of
 from fusion.policy.placement import POLICIES, HostsSnapshot, PlacementRequest, place_all
 from fusion.policy.rules import RuleIndex, Tenancy, matches, why_broken
 from fusion.policy.snapshot import broken_rule, companions, fitting, near_memory, possible
+from fusion.settings.balancing import Across, Rule, RuleKind, Strength
 from fusion.spec import GIB, Placement, RestartPriority
 from tests.support.migration.migration_facts import PRODUCTION, a_host, a_vm, with_spec
 

@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
 from fusion.policy.rule_checks import Members, rule_violations
 from fusion.policy.rule_contradictions import contradictions
 from fusion.policy.rules import rules_of, why_broken
+from fusion.settings.balancing import Rule, RuleKind, Strength
 
 TOGETHER, APART, HOSTS = RuleKind
 MUST, SHOULD, MUST_NOT, SHOULD_NOT = Strength

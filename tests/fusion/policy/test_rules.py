@@ -10,7 +10,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.hosts.states import HostState
-from fusion.policy.balancing.settings import Across, Rule, RuleKind, Strength
 from fusion.policy.launch import empty
 from fusion.policy.placement import (
     HOST_STATES,
@@ -23,6 +22,7 @@ from fusion.policy.placement import (
 from fusion.policy.rules import NOWHERE, RuleIndex, Tenancy, rules_of, sentence, why_broken
 from fusion.policy.snapshot import companions
 from fusion.policy.supervised import Supervised
+from fusion.settings.balancing import Across, Rule, RuleKind, Strength
 from fusion.spec import Placement
 from tests.support.worlds.vrm_world import host, vm
 

@@ -5,8 +5,8 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.availability.fault_tolerance.host_limits import ProtectedVms
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.standby_places import ProtectedVm, StandbyChoice
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import ClusterSpec
 from tests.support.worlds.vrm_world import host
 

@@ -6,12 +6,12 @@ from dataclasses import replace
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.hosts.devices.cards import VnicKind
-from fusion.hosts.gpus.spec import HostGpus
 from fusion.hosts.states import HostState
 from fusion.policy import suitable_hosts
 from fusion.policy.migration_checks import check_destination
 from fusion.policy.suitable_hosts import SuitableHosts
+from fusion.settings.gpus import HostGpus
+from fusion.settings.vnics import VnicKind
 from fusion.spec import GIB, CpuQos, Vnic, VolumeSpec
 from tests.support.migration.migration_facts import PRODUCTION, a_host, a_vm, with_spec
 

@@ -7,9 +7,9 @@ from dataclasses import replace
 import pytest
 
 from fusion.fleet.fleet import Fleet
-from fusion.hosts.devices.disks import DiskDevice
+from fusion.settings.disk_devices import DiskDevice
+from fusion.settings.disk_loads import DiskLoad, DiskRate
 from fusion.spec import GIB, Constant, CpuQos, HostSpec, VmSpec, VolumeSpec
-from fusion.storage.load_spec import DiskLoad, DiskRate
 
 
 @pytest.mark.parametrize(

@@ -11,10 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.fleet.fleet import Fleet
-from fusion.spec import ArraySpec, Constant, VmSpec, VolumeSpec
-from fusion.storage.load_boots import longest_boots_s
-from fusion.storage.load_sharing import DIVISION_S, ArrayLoad, Wanted, fair_level, served
-from fusion.storage.load_spec import (
+from fusion.settings.disk_loads import (
     DISK_PROFILES,
     NO_QOS,
     DiskLoad,
@@ -22,6 +19,9 @@ from fusion.storage.load_spec import (
     VolumeQos,
     most_operations_s,
 )
+from fusion.spec import ArraySpec, Constant, VmSpec, VolumeSpec
+from fusion.storage.load_boots import longest_boots_s
+from fusion.storage.load_sharing import DIVISION_S, ArrayLoad, Wanted, fair_level, served
 from tests.support.worlds.vrm_world import host, vm
 
 LEASE_S = 9.0

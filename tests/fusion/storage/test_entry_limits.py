@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from fusion.settings.disk_loads import DiskRate, VolumeQos, most_operations_s
 from fusion.storage.entry_limits import BURST_S, EntryPace, cost_s
-from fusion.storage.load_spec import DiskRate, VolumeQos, most_operations_s
 
 
 @pytest.mark.parametrize(

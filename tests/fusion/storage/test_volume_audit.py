@@ -7,10 +7,10 @@ from typing import Any
 
 import pytest
 
+from fusion.base.volume_id import VolumeId
+from fusion.settings.disk_loads import DiskLoad, VolumeQos
 from fusion.spec import GIB, VolumeSpec
-from fusion.storage.load_spec import DiskLoad, VolumeQos
 from fusion.storage.volume_audit import Placed, digest, on_array, on_host
-from fusion.storage.volume_id import VolumeId
 
 ONE = VolumeSpec("ds", "san", GIB)
 

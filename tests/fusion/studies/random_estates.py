@@ -5,8 +5,8 @@ from dataclasses import replace
 import numpy as np
 
 from cluster.studies.loads import load_of
-from fusion.migration.settings import MigrationSettings
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import Bursts, ClusterSpec, Sine, Trace, VolumeSpec
 from fusion.studies.initial import InitialPlacement
 from fusion.studies.state import Plan

@@ -7,7 +7,7 @@ import pytest
 
 from fusion.errors import InvalidInput
 from fusion.migration.forecast import once_cost
-from fusion.migration.settings import Compression, MigrationSettings
+from fusion.settings.migration import Compression, MigrationSettings
 from fusion.spec import ClusterSpec
 from fusion.studies.engine import run
 from fusion.studies.state import Plan, Static

@@ -6,9 +6,9 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.hosts.devices.cards import VnicKind
-from fusion.hosts.gpus.spec import HostGpus
 from fusion.policy.placement import POLICIES, place_all
+from fusion.settings.gpus import HostGpus
+from fusion.settings.vnics import VnicKind
 from fusion.spec import Placement, Vnic
 from fusion.studies.bindings import bound
 from fusion.studies.engine import run

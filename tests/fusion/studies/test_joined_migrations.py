@@ -5,7 +5,7 @@ from dataclasses import asdict, replace
 import numpy as np
 import pytest
 
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import ClusterSpec
 from fusion.studies import engine, joined_migrations
 from fusion.studies.decisions.runs import decisions_of

@@ -9,8 +9,8 @@ from hypothesis import assume, given
 from hypothesis import strategies as st
 
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.rules import RuleIndex, matches
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import ClusterSpec
 from fusion.studies.estate import Names
 from fusion.studies.resizing import resized

@@ -5,7 +5,7 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
-from fusion.policy.balancing.settings import Automation, BalancingSettings
+from fusion.settings.balancing import Automation, BalancingSettings
 from fusion.spec import ClusterSpec, VolumeSpec
 from fusion.studies.decisions import vrm
 from fusion.studies.engine import run
@@ -15,7 +15,7 @@ VMS, HOSTS, HOURS = 14, 4, 12
 
 
 def studied(seed, **options):
-    """Return the moves and the hosts of VMs that come and go. Most have constant loads."""
+    """Return the timed moves and the hosts of VMs that come and go. Most loads are constant."""
     draw = np.random.default_rng(seed)
     loads = draw.integers(20, 100, VMS) * np.ones((HOURS, 1))
     loads[8:, 0] = 100  # from then on, nothing rests
@@ -33,7 +33,9 @@ def studied(seed, **options):
         heartbeat_s=60.0,
     )
     result = run(found, HOURS * HOUR_S, vrm.VrmDecisions(found))
-    return result.steps.migrations.tolist(), result.vm_host.tolist()
+    moved = result.steps.migrations > 0
+    moves = dict(zip(result.steps.at_s[moved], result.steps.migrations[moved], strict=True))
+    return moves, result.vm_host.tolist()
 
 
 @pytest.mark.seeds(0)
@@ -49,8 +51,15 @@ def test_a_cluster_at_rest_gets_the_plans_that_it_would_get_otherwise(monkeypatc
     with_rest, planned[0] = planned[0], 0
     monkeypatch.setattr(vrm, "remembers_nothing", lambda settings: False)
     assert (moves, hosts) == studied(seed)
-    assert sum(moves)
+    assert moves
     assert with_rest < planned[0]
+
+
+def test_no_samples_are_taken_while_all_is_at_rest():
+    cluster = ClusterSpec("c", balancing=BalancingSettings(Automation.AUTOMATIC, interval_s=60.0))
+    found = estate([host()] * 2, [vm()] * 2, [[30, 30]], clusters=(cluster,))
+    steps = run(found, HOUR_S, vrm.VrmDecisions(found)).steps
+    assert steps.lasting_s.max() > 0.8 * HOUR_S
 
 
 def test_policies_that_look_back_get_no_rest(monkeypatch):

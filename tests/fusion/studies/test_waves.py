@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.policy.balancing.settings import Rule, RuleKind
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import (
     SHARES_PER_VCPU,
     ClusterSpec,

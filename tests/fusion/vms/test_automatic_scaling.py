@@ -10,9 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.errors import InvalidInput
+from fusion.settings.hot_plug import GuestSystem, ScaleBounds, parse_bounds
 from fusion.spec import GIB, Constant, CpuQos, VmSpec
 from fusion.vms.hot_plug.automatic import LoadTimers, busy_vcpus, decide, vcpus_of
-from fusion.vms.hot_plug.spec import GuestSystem, ScaleBounds, parse_bounds
 
 STEP_S = 10.0
 

@@ -8,8 +8,8 @@ import pytest
 
 from fusion.errors import Refused
 from fusion.fleet.fleet import Fleet
+from fusion.settings.guest_faults import HANG_DETECTED_S, GuestFault, GuestFaultResponse
 from fusion.spec import Constant
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFault, GuestFaultResponse
 from fusion.vms.states import VmState
 from tests.fusion.fleet.test_fleet import HOST, VM, vms
 

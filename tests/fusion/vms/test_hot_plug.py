@@ -9,10 +9,10 @@ import pytest
 from fusion.errors import Refused
 from fusion.fleet.fleet import Fleet
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
+from fusion.settings.hot_plug import GuestSystem, ScaleBounds
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
 from fusion.vms.hot_plug.hot_plug import split
-from fusion.vms.hot_plug.spec import GuestSystem, ScaleBounds
 
 HOST = HostSpec("cna-01", "c", "r", 1, 8, 2000.0, 8 * GIB, NO_DOM0)
 WEB = VmSpec(

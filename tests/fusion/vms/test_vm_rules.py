@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.errors import InvalidInput, Refused
-from fusion.hosts.memory.spec import GuestMemory
+from fusion.settings.guest_memory import GuestMemory
 from fusion.spec import GIB, Bursts, Constant, CpuQos, Sine, Step, Trace, VmSpec, VolumeSpec
 from fusion.vms.rules import (
     CHANGEABLE,

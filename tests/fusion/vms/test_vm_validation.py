@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from fusion.errors import InvalidInput
-from fusion.hosts.gpus.spec import HostGpus
+from fusion.settings.gpus import HostGpus
 from fusion.spec import GIB, SHARES_PER_VCPU, Constant, CpuQos, HostSpec, VmSpec, Vnic
 from fusion.vms.validation import check_spec, complete_spec
 

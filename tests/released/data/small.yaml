@@ -1,4 +1,5 @@
 datacenter: small
+platform: none
 heartbeat: {interval: 1s, misses: 3}
 clusters:
   - {name: production}

@@ -2,7 +2,7 @@ experiment: struck
 question: What do clients see of a host that dies while another VM moves?
 datacenter: small.yaml
 settle: 5s
-duration: 70s
+duration: 100s
 faults:
   - {name: crash, kind: host_crash, at: 5s, lasts: 30s, targets: cna-01}
 orders:

@@ -15,8 +15,6 @@ from tests.support.experiments.lab_experiments import (
     PROXMOX,
     VSPHERE,
     db_with,
-    fault,
-    simulate,
 )
 from tests.support.worlds import simulations
 
@@ -220,18 +218,6 @@ def test_forty_guests_time_out_by_their_own_limits():
         lose_storage(dc, 30)
         failed = {vm.name for vm in dc.vms if vm.show().guest_fault}
         assert failed == {vm.name for vm in dc.vms.matching("short-*")}
-
-
-@pytest.mark.parametrize(
-    ("vm", "lost_s", "is_assumed"),
-    [({}, 55, False), ({}, 65, True), ({"disk_timeout": "180s"}, 65, False)],
-)
-def test_a_pass_after_a_long_wait_names_the_assumption(tmp_path, vm, lost_s, is_assumed):
-    faults = [fault("array_crash", 2, "san-1", lasts=lost_s)]
-    limit = {"expectations": ["service_lost_s <= 70s"]}
-    evidence = simulate(tmp_path, SERVICE | db_with(**vm), faults, 80, **limit)
-    assert evidence.verdict.judgement == "pass"
-    assert any("vms.disk_timeout" in remark.text for remark in evidence.caveats) == is_assumed
 
 
 @pytest.mark.parametrize(("lost_s", "stays_down"), [(100, False), (3600, True)])

@@ -62,7 +62,8 @@ def test_vms_without_storage_start_after_the_delay_also_in_skipped_time(directio
 
 @pytest.mark.parametrize("lasts_s", [60, 310])
 def test_vms_continue_if_the_storage_returns_within_the_delay(lasts_s):
-    with simulate("vsphere", cluster=RESTART, clients=CLIENT) as dc:
+    patient = {"vm-1": {"disk_timeout": "never"}}
+    with simulate("vsphere", cluster=RESTART, vms=patient, clients=CLIENT) as dc:
         dc.run("5s")
         dc.fault("partition", "h1", planes="storage", duration=lasts_s)
         dc.run(lasts_s + 30)

@@ -284,8 +284,9 @@ def test_many_guest_clusters_lose_a_host(count):
     )
     with formed(datacenter) as there:
         host = there.host("db0-1")
-        with_turn = clusters_with_the_turn_beside(there, host)
         clusters = there.clusters()
+        there.site.wait(0.1)  # so that no turn is being handed over
+        with_turn = clusters_with_the_turn_beside(there, host)
         there.strike(FaultKind.HOST_CRASH, 60.0, host)
         there.site.wait(9.0)
         for cluster, (from_s, to_s) in zip(clusters, there.waits(), strict=True):

@@ -16,8 +16,8 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2 import AttachVolumeOrder, CreateVolumeOrder
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from fusion.fleet.guest_faults import FleetGuestFaults
+from fusion.settings.guest_faults import HANG_DETECTED_S, GuestFault, GuestFaultResponse
 from fusion.spec import GIB, Datacenter
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFault, GuestFaultResponse
 from fusion.vms.states import VmState, vm_id, vm_number
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.site import RUNNING, Site, site

@@ -16,6 +16,8 @@ from cluster import Datacenter
 from cluster.files.importers.importing import import_export
 from tests.cluster.files.importers.exports import array_table, proxmox_export, vsphere_export
 
+pytestmark = pytest.mark.real_defaults
+
 PAGE = Path(__file__).parents[3] / "docs" / "reference" / "how-close.md"
 SPAN = re.compile(r" at (\d+)–(\d+) s")
 

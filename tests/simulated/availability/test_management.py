@@ -86,7 +86,7 @@ def test_the_only_vm_of_the_manager_waits_for_its_host_and_the_others_for_it():
 def test_an_operator_can_start_the_vm_of_the_manager_on_another_host():
     with simulate("fusioncompute", vrm=ONE) as dc:
         dc.hosts["h1"].crash()
-        dc.run("20s")
+        dc.run("70s")
         dc.vms["vm-1"].stop()
         dc.vms["vm-1"].start()
         dc.vms["vm-2"].pause()
@@ -328,11 +328,11 @@ def test_management_stays_down_when_another_process_of_the_vrm_takes_over():
 def test_without_ha_its_host_starts_the_vm_of_the_manager():
     with simulate("fusioncompute", cluster={"ha": False}, host={"boot": "10s"}, vrm=ONE) as dc:
         dc.fault("reboot", "h1")
-        dc.wait_until(lambda: len(changes_s(dc)) == 2, timeout="1m", every="1s")
+        dc.wait_until(lambda: len(changes_s(dc)) == 2, timeout="2m", every="1s")
 
 
 def test_vms_of_the_file_are_created_once_management_is_back():
-    with simulate("vsphere", vms={"late": {"created_at": "20s"}}) as dc:
+    with simulate("vsphere", vms={"late": {"created_at": "10s"}}) as dc:
         with dc.fault("vrm_crash"):
             dc.run("15s")
             assert len(dc.vms) == 3

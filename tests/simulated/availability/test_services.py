@@ -91,7 +91,7 @@ def shop(folder: Path, *services: str) -> Iterator[Shop]:
     with SimulatedWorld(load(str(file)), seed=1) as world:
         place = Shop(world)
         world.launch()
-        world.run_until(4.0)
+        world.run_until(1.0)
         assert {service.state for service in place.read().values()} == {UNKNOWN}
         world.run_until(20.0)
         assert {service.state for service in place.read().values()} == {UP}

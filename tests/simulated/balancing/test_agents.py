@@ -14,7 +14,7 @@ from cluster.files.datacenter import load
 from cluster.simulated.runs.run import RunRequest, run
 from cluster.studies.columns import estate_of
 from cluster.studies.policies import PolicyRunner
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
 from fusion.spec import Datacenter
 from fusion.studies.variants import Variant
 from tests.support.monitoring.raised_alarms import RaisedAlarms, raised_alarms

@@ -14,7 +14,7 @@ from cluster.simulated.chaos import FaultRunner
 from fusion.base import seeds
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
-from fusion.policy.balancing.settings import Automation, VmException
+from fusion.settings.balancing import Automation, VmException
 from fusion.spec import PlannedVm
 from tests.support.availability.ha_world import disk_vm
 from tests.support.placement.balancing_world import CROWDED, INTERVAL_S, Balanced, balanced, crowded

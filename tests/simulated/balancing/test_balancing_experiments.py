@@ -11,7 +11,7 @@ from cluster.tools.chaos.file.commands import with_command
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
 from fusion.chaos.experiment.evidence import Judgement
 from fusion.chaos.experiment.spec import Comparison, Condition, ExperimentStep, Selector
-from fusion.policy.balancing.settings import Automation, BalancingSettings
+from fusion.settings.balancing import Automation, BalancingSettings
 from fusion.spec import ClusterSpec
 from tests.simulated.experiments.test_chaos_experiments import ALL_RUN, NOTHING, small
 

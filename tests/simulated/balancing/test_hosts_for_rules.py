@@ -9,7 +9,7 @@ import pytest
 from cluster.rpc.balancing import rule_to_message
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import balancing_pb2_grpc, vrm_pb2
-from fusion.policy.balancing.settings import Automation, Rule, RuleKind
+from fusion.settings.balancing import Automation, Rule, RuleKind
 from fusion.spec import ClusterSpec
 from tests.simulated.balancing.test_power_management import INTERVAL_S, quiet, recommended, standby
 from tests.simulated.balancing.test_standby_hosts import BOOT_S, managed

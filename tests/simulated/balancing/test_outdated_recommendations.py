@@ -7,7 +7,7 @@ import pytest
 
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
 from tests.support.placement.balanced_datacenter import often_planned_datacenter
 from tests.support.placement.balancing_world import Balanced, balanced, crowded
 

@@ -14,7 +14,7 @@ from fusion.base import seeds
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
-from fusion.policy.balancing.settings import Automation, BalancingSettings, PowerSettings
+from fusion.settings.balancing import Automation, BalancingSettings, PowerSettings
 from fusion.spec import (
     GIB,
     Admission,

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from cluster.rpc.v1 import common_pb2, vrm_pb2
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
+from fusion.settings.balancing import Rule, RuleKind, Strength
 from fusion.spec import ClusterSpec, Placement
 from tests.simulated.balancing.test_standby_hosts import managed, put_on_standby
 from tests.support.availability.ha_world import disk_vm, stored

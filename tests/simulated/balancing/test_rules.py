@@ -11,7 +11,7 @@ import pytest
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.balancing_pb2 import EnableRuleRequest
 from cluster.rpc.v1.balancing_pb2_grpc import PlacementRulesStub
-from fusion.policy.balancing.settings import (
+from fusion.settings.balancing import (
     Across,
     Automation,
     BalancingSettings,

@@ -13,7 +13,7 @@ from cluster.simulated.runs.run import RunRequest, run
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
 from fusion.policy.availability.admission import ClusterLoad, Member, judge
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
 from fusion.spec import Datacenter
 from fusion.vms.states import ON_HOST
 

@@ -12,7 +12,7 @@ from cluster.simulated.chaos import FaultRunner
 from fusion.base import seeds
 from fusion.chaos.faults.drawing import draw
 from fusion.errors import Refused
-from fusion.policy.balancing.settings import Automation, PowerSettings
+from fusion.settings.balancing import Automation, PowerSettings
 from fusion.spec import Datacenter
 from tests.support.placement.power_management import power_management
 from tests.support.plugins.seeded_tests import rest_at_night

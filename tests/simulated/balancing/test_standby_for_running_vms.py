@@ -16,10 +16,10 @@ from cluster.rpc.v1.agent_pb2 import PAIR_PHASE_PROTECTED
 from cluster.rpc.v1.balancing_pb2 import RemoveRuleRequest
 from cluster.rpc.v1.balancing_pb2_grpc import PlacementRulesStub
 from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.base import seeds
 from fusion.errors import Refused
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
+from fusion.settings.balancing import Rule, RuleKind, Strength
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import ClusterSpec
 from tests.simulated.balancing.test_standby_hosts import (
     BOOT_S,

@@ -19,7 +19,7 @@ from cluster.simulated.chaos.injector import SimulatedInjector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
-from fusion.policy.balancing.settings import Automation, PowerSettings
+from fusion.settings.balancing import Automation, PowerSettings
 from fusion.spec import GIB, Admission, AdmissionKind, ClusterSpec, StorageFault
 from tests.simulated.bugs.replacing import replaced
 from tests.support.availability.ha_world import disk_vm, stored

@@ -5,7 +5,7 @@ from __future__ import annotations
 from prometheus_client import CollectorRegistry
 
 from cluster.tools.chaos.results.balancing_outcomes import woken_hosts
-from fusion.policy.balancing.settings import Automation, PowerSettings
+from fusion.settings.balancing import Automation, PowerSettings
 from fusion.spec import ClusterSpec
 from tests.simulated.balancing.test_standby_hosts import BOOT_S, managed, put_on_standby
 from tests.support.worlds.site import Site

@@ -4,7 +4,7 @@ from contextlib import AbstractContextManager
 from dataclasses import replace
 
 from cluster.roles.vrm.balancing.execution import Execution
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
 from fusion.spec import Datacenter
 from tests.simulated.bugs.replacing import replaced
 from tests.support.placement.balanced_datacenter import balanced_datacenter

@@ -3,9 +3,9 @@
 from contextlib import AbstractContextManager
 from dataclasses import replace
 
+from fusion.settings.disk_loads import DiskLoad, DiskRate
 from fusion.spec import Datacenter
 from fusion.storage.load_sharing import ArrayLoad
-from fusion.storage.load_spec import DiskLoad, DiskRate
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.trial import stored_datacenter
 

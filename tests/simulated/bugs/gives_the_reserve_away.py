@@ -9,8 +9,8 @@ from tests.simulated.bugs.replacing import replaced
 from tests.support.placement.balanced_datacenter import often_planned_datacenter
 from tests.support.worlds.trial import STORED_PLAN
 
-SEEDS = 5
-FIRST = 5
+SEEDS = 6
+FIRST = 6
 DATACENTER = often_planned_datacenter
 PLAN = STORED_PLAN
 

@@ -3,8 +3,8 @@
 from contextlib import AbstractContextManager
 from typing import Any
 
-from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.rules import Tenancy
+from fusion.settings.balancing import RuleKind
 from tests.simulated.bugs.replacing import replaced
 from tests.support.placement.ruled_datacenter import ruled_datacenter
 from tests.support.worlds.trial import STORED_PLAN

@@ -7,7 +7,6 @@ from typing import Any
 from cluster.roles.agent.host.commands import CommandKey, Commands, _outcome
 from fusion.errors import FusionError
 from fusion.fleet.fleet import Fleet
-from fusion.spec import VmSpec
 from fusion.vms.states import VmState
 from tests.simulated.bugs.replacing import replaced
 
@@ -23,10 +22,10 @@ async def _again(_: Commands, key: CommandKey, work: Callable[[], Awaitable[Any]
 
 
 def _second_domain(true: Any) -> Any:
-    def start(fleet: Fleet, host: str, number: int, spec: VmSpec, seed: int) -> VmState:
+    def start(fleet: Fleet, host: str, number: int, *args: Any, **keys: Any) -> VmState:
         domains = fleet._domains
         domains.rows[domains.host_row(host)].pop(number, None)  # as if the VM did not exist
-        state: VmState = true(fleet, host, number, spec, seed)
+        state: VmState = true(fleet, host, number, *args, **keys)
         return state
 
     return start

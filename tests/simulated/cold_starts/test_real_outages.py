@@ -15,6 +15,7 @@ import pytest
 from cluster import Datacenter, Unreachable
 from fusion.chaos.experiment.evidence import Run
 from fusion.health.accounts.causes import WaitCause
+from fusion.settings.platforms import DEFAULT_PLATFORM
 from tests.support.availability.cold_starts import (
     CUT,
     H1_DIES,
@@ -26,6 +27,8 @@ from tests.support.availability.cold_starts import (
     simulate,
     vm,
 )
+
+pytestmark = pytest.mark.real_defaults
 
 PAGE = Path(__file__).parents[3] / "docs" / "reference" / "how-close.md"
 
@@ -180,9 +183,10 @@ def test_vms_on_local_disks_stay_off_after_the_return_of_their_host(tmp_path: Pa
     )
 
 
-def test_ovirt_restarts_a_vm_far_too_fast(tmp_path: Path) -> None:
-    datacenter = estate("none", vm("app", boot=10), hosts=hosts(2))
-    run = replay(tmp_path, datacenter, H1_DIES, MINUTE_S)
+def test_ovirt_restarts_a_vm_somewhat_too_fast(tmp_path: Path) -> None:
+    datacenter = estate(DEFAULT_PLATFORM, vm("app"), hosts=hosts(2))
+    del datacenter["vms"][0]["boot"]
+    run = replay(tmp_path, datacenter, H1_DIES, 3 * MINUTE_S)
 
     account = account_of(run)
     assert not account.is_open

@@ -13,19 +13,20 @@ def with_array(*vms, standby=False, **keys):
 
 
 def many(count, **keys):
-    return with_array(vm("app"), vm("w-{}", count=count, **keys), iops=100_000)
+    return with_array(vm("app"), vm("w-{}", count=count, **keys), iops=100_000, boot="0s")
 
 
 NODE_DIES = {"kind": "array_node_crash", "at": 10, "targets": "nas-a"}
-INSTANT, TAKEOVER, STORM = "boots in 0s", "real controllers", "without reading from"
+COLD_ARRAY = with_array(vm("app"))
+ARRAY_BOOT, TAKEOVER, STORM = "storage.arrays.boot 5m", "real controllers", "without reading from"
 PATIENT = "may give up"
 
 #: The datacenter, its fault, the limit of downtime, a remark, and whether it is made.
 REMARKS = {
-    "instant boot": (with_array(vm("app")), CUT, "5m", INSTANT, True),
-    "instant boot, ample limit": (with_array(vm("app")), CUT, "1h", INSTANT, False),
-    "written boot": (with_array(vm("app"), boot="0s"), CUT, "5m", INSTANT, False),
-    "array stays up": (with_array(vm("app")), H1_DIES, "5m", INSTANT, False),
+    "typical boot": (COLD_ARRAY, CUT, "10m", ARRAY_BOOT, True),
+    "typical boot, ample limit": (COLD_ARRAY, CUT, "1h", ARRAY_BOOT, False),
+    "written boot": (with_array(vm("app"), boot="5m"), CUT, "10m", ARRAY_BOOT, False),
+    "array stays up": (COLD_ARRAY, H1_DIES, "10m", ARRAY_BOOT, False),
     "takeover": (with_array(vm("app"), standby=True), NODE_DIES, "30s", TAKEOVER, True),
     "takeover, ample limit": (
         with_array(vm("app"), standby=True),
@@ -45,6 +46,6 @@ REMARKS = {
 def test_remarks(tmp_path, name):
     datacenter, fault, limit, words, made = REMARKS[name]
     expectations = [f"service_lost_s <= {limit}"]
-    file = write_experiment(tmp_path, datacenter, [fault], 360, expectations=expectations)
+    file = write_experiment(tmp_path, datacenter, [fault], 450, expectations=expectations)
     code, output = fusion("chaos", "run", file, "--json")
     assert (code, words in output) == (0, made)

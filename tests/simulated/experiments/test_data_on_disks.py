@@ -6,8 +6,8 @@ from cluster.roles.gateway import disk_reader
 from cluster.roles.storage.controller import Controller
 from cluster.tools.chaos.observation.observer import Observer
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
+from fusion.base.volume_id import VolumeId
 from fusion.chaos.experiment.evidence import NO_CONTROL
-from fusion.storage.volume_id import VolumeId
 from tests.support.experiments.every_order import experiment_in
 
 VM = {"name": "db", "vcpus": 1, "memory": "1GiB", "boot": "1s", "shutdown": "1s", "ha": False}

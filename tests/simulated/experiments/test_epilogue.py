@@ -65,7 +65,7 @@ LATE = {
 def test_a_late_fault_passes_only_if_it_is_harmless(tmp_path, name, host, expected):
     datacenter, struck, conditions = LATE[name]
     struck = struck | {"targets": struck["targets"].replace("h1", host)}
-    evidence = simulate(tmp_path, datacenter, [struck], 10, **conditions)
+    evidence = simulate(tmp_path, datacenter, [struck], 10, settle=8, **conditions)
     assert evidence.verdict.judgement == expected, evidence.verdict.why
     assert evidence.run.lasted_s == pytest.approx(10, abs=0.1)
 

@@ -53,9 +53,6 @@ NARROW = {"kind": "bandwidth", "at": 1, "lasts": 15, "targets": "h1", "bandwidth
 USERS = [{"vms": "all", "every": "1s"}]
 WRITES = {"iops": 100, "rate": "200MiB/s", "reads": "0%"}
 MANY_ONBOOT = [vm(name, 2, **ONBOOT) for name in ("app", *(f"vm{n}" for n in range(10)))]
-MEASURED = estate(
-    "none", vm("app", 2, memory_used="1GiB"), cluster={"migration": {"stream": "10Gbit/s"}}
-)
 
 CASES = {
     restarts.lost_ha_master: Case(
@@ -117,14 +114,6 @@ CASES = {
         60,
         {"condition": "downtime_s <= 40s"},
         [fill("old", 100, lasts=20)],
-    ),
-    copies.quick_migrations: Case(
-        estate("none", vm("app", 2)),
-        "orders_s <= 10s",
-        20,
-        {"file": MEASURED},
-        (),
-        [order("vm migrate app")],
     ),
     copies.copies_without_used_data: Case(
         on_arrays(),

@@ -115,7 +115,7 @@ def test_delays_of_messages_do_not_decide_whether_a_hang_has_a_recovery_time(
     hang_s, counts, tmp_path
 ):
     # HA could act on an outage of more than 6 s, a lease without one renewal.
-    file = write_experiment(tmp_path, SHOP, [fault("host_hang", 70, lasts=hang_s)], 90)
+    file = write_experiment(tmp_path, SHOP, [fault("host_hang", 72, lasts=hang_s)], 90)
     runs = run_of(file, is_exact=True), run_of(file, is_exact=False)
     assert ["rto_s" in run.outcomes for run in runs] == [counts, counts]
 

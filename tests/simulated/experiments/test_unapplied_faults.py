@@ -19,8 +19,8 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.programs.disk_faults import can_freeze, impaired_paths
-from fusion.programs.spec import RunningProgram
 from fusion.programs.unaffected import affects_model, why_unaffected
+from fusion.settings.programs import RunningProgram
 from tests.support.experiments.one_fault import datacenter_for
 
 SMALL = datacenter_for(FaultKind.HOST_CRASH)

@@ -15,9 +15,9 @@ from cluster.runtime.network import Plane
 from cluster.simulated.invariants import Violation
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.fault_tolerance.primary import Phase
-from fusion.policy.balancing.settings import Automation, BalancingSettings, Rule, RuleKind
+from fusion.settings.balancing import Automation, BalancingSettings, Rule, RuleKind
+from fusion.settings.guest_faults import HANG_DETECTED_S, GuestFaultResponse
 from fusion.spec import GIB, ClusterSpec, Constant, Datacenter, Durability, StorageFault
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 from fusion.vms.states import vm_number
 from tests.support.availability.protected_datacenter import (
     PROTECTED,

@@ -18,7 +18,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.parties import ARBITER
 from cluster.simulated.invariants import Violation
-from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.settings.fault_tolerance import PairSettings
 from tests.simulated.bugs import restarts_too_early
 from tests.simulated.bugs.replacing import replaced
 from tests.support.availability.protected_datacenter import Protected, protected_datacenter, watched

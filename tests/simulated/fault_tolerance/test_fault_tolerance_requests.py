@@ -11,7 +11,7 @@ import pytest
 from cluster.rpc.convert import pair_to_message
 from cluster.rpc.v1 import pairs_pb2, vrm_pb2
 from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
-from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.settings.fault_tolerance import PairSettings
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.worlds.site import Site, site
 

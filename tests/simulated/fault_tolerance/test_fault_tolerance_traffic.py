@@ -10,8 +10,8 @@ import pytest
 
 from cluster import Datacenter, FtPair
 from cluster.roles.agent.vms.output_gate import OutputGate
-from fusion.availability.fault_tolerance.settings import PairSettings
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.fault_tolerance import PairSettings
+from fusion.settings.traffic import RequestSpec
 from tests.simulated.bugs.replacing import replaced
 from tests.simulated.networks.test_traffic import BACK, results, traffic_datacenter, vm_traffic
 

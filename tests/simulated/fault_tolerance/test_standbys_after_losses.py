@@ -10,8 +10,8 @@ import pytest
 
 from cluster import Datacenter
 from cluster.rpc.v1 import pairs_pb2, pairs_pb2_grpc
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.base import seeds
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import PlannedVm
 from tests.support.availability.ha_world import LEASE_S, RENEWAL_S, disk_vm, stored
 from tests.support.worlds.site import RUNNING, Site, site

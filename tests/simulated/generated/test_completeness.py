@@ -44,7 +44,7 @@ LEFT_OUT = {
             "vms.workload.folder",
         ),
         *("vms.workload.interval", "vms.workload.format", "vms.workload.skip"),
-        *("vms.workload.length", "vms.workload.assumed_peak"),
+        *("vms.workload.length", "vms.workload.assumed_peak", "vms.workload.encoding"),
     ),
 }
 #: A wait of this length outlasts the settling after a change, so the audit of quiet time sees it.

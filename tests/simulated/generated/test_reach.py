@@ -13,6 +13,7 @@ from tests.support.plugins.seeded_tests import at_night
 
 VM = {"vcpus": 1, "memory": "2GiB", "boot": "4s"}
 FILE = {
+    "platform": "none",
     "clusters": [{"name": "main"}],
     "hosts": [{"name": f"h{number}", "cores": 8, "memory": "32GiB"} for number in (1, 2)],
     "vms": [{**VM, "name": f"db-{number}", "initial_host": f"h{number}"} for number in (1, 2)],

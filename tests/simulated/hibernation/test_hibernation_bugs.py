@@ -131,7 +131,7 @@ BUGS: list[tuple[Planted, str, str, int, str]] = [
     (takes_without_asking, "hibernate", "host", 15, "nothing has woken that"),
     (goes_on_unasked, "hibernate", "array cut off", 14, "nothing has woken that"),
     (believes_in_failure, "hibernate", "host cut off", 15, "nothing has woken that"),
-    (stores_no_orders, "hibernate", "VRM", 3, "nothing has woken that"),
+    (stores_no_orders, "hibernate", "VRM", 4, "nothing has woken that"),
     (stores_no_ends, "hibernate", "home array", 18, "is at epoch 0 here"),
     (drops_images_at_once, "hibernate", "start", 1, "it has no complete image"),
     (resumes_half_an_image, "wake", "start", 1, "when it paused at its source"),

@@ -10,7 +10,7 @@ from datetime import datetime
 from google.protobuf.field_mask_pb2 import FieldMask
 
 from cluster.rpc.v1 import common_pb2, vrm_pb2
-from fusion.policy.hibernation_plan import HibernationPlan, WakeOnRequest, parse_times
+from fusion.settings.hibernation import HibernationPlan, WakeOnRequest, parse_times
 from fusion.spec import ClientSpec, Constant, Datacenter, Durability
 from tests.support.availability.ha_world import SAN_1, disk_vm, stored
 from tests.support.worlds.site import Site, site

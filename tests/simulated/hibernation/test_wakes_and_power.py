@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from cluster.rpc.v1 import vrm_pb2
-from fusion.policy.balancing.settings import Automation, BalancingSettings, PowerSettings
-from fusion.policy.hibernation_plan import HibernationPlan, parse_times
+from fusion.settings.balancing import Automation, BalancingSettings, PowerSettings
+from fusion.settings.hibernation import HibernationPlan, parse_times
 from fusion.spec import ClusterSpec, Constant, Datacenter
 from tests.simulated.balancing.test_standby_hosts import BOOT_S, managed, put_on_standby, standby
 from tests.simulated.hibernation.test_hibernation_plans import BEGINS, order, until_s

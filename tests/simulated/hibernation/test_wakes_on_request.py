@@ -11,7 +11,7 @@ import pytest
 from cluster.roles.vrm.inventory import history
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.simulated.runs.availability import measure, read_back
-from fusion.policy.hibernation_plan import HibernationPlan, WakeOnRequest
+from fusion.settings.hibernation import HibernationPlan, WakeOnRequest
 from fusion.spec import ClientSpec, Durability
 from tests.simulated.hibernation.test_hibernation_plans import AT_S, NIGHT, desks, order, until_s
 from tests.support.worlds.site import Site, site

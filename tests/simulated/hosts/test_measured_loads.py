@@ -76,15 +76,9 @@ class Case:
         return VmSpec(f"vm-{number}", "c", VM_VCPUS, VM_MHZ, GIB, cpu, trace, boot_s=self.boot_s)
 
     def used_mhz_s(self, trace: bytes) -> float:
-        """Return the integral of the demand of a VM that starts at the launch; booting takes one
-        vCPU.
-        """
-        used = VM_MHZ * min(self.boot_s, self.for_s)
-        for sample in range(self.samples):
-            begins_s = max(sample * self.sample_s, self.boot_s)
-            lasting_s = max((sample + 1) * self.sample_s - begins_s, 0.0)
-            used += VM_VCPUS * VM_MHZ * trace[sample % len(trace)] / 100 * lasting_s
-        return used
+        """Return the integral of the demand of a VM, which is booted at the launch."""
+        percents = sum(trace[sample % len(trace)] for sample in range(self.samples))
+        return VM_VCPUS * VM_MHZ * percents / 100 * self.sample_s
 
 
 percents = st.integers(min_value=0, max_value=100)

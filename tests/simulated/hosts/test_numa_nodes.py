@@ -15,7 +15,7 @@ from cluster.files.datacenter import load
 from cluster.rpc.v1 import agent_pb2, common_pb2, vrm_pb2
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.fleet import numa as fleet_numa
-from fusion.hosts.numa.spec import HostNuma
+from fusion.settings.numa import HostNuma
 from fusion.spec import Datacenter
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.site import Site, site

@@ -14,8 +14,8 @@ from cluster.files.datacenter import load
 from cluster.rpc.v1 import agent_pb2, common_pb2, vrm_pb2
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.compute import processors
-from fusion.hosts.compute.spec import Scheduler
-from fusion.hosts.devices.disks import DiskDevice
+from fusion.settings.disk_devices import DiskDevice
+from fusion.settings.scheduler import Scheduler
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.site import Site
 from tests.support.worlds.trial import STORED_PLAN, run_trial, stored_datacenter

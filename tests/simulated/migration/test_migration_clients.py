@@ -10,7 +10,7 @@ from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.runs.availability import measure, read_back
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import GIB, ClientSpec, Durability
 from tests.simulated.migration.test_migration_forecast import (
     GIGABIT_BPS,

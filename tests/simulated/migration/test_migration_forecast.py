@@ -18,10 +18,10 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.hosts.memory.spec import GuestMemory, Mix, WriteSet
 from fusion.hosts.states import HostState
 from fusion.migration.goodput import goodput_bytes_s
-from fusion.migration.settings import (
+from fusion.settings.guest_memory import GuestMemory, Mix, WriteSet
+from fusion.settings.migration import (
     AdaptiveRate,
     Compression,
     MigrationSettings,

@@ -7,7 +7,7 @@ import pytest
 
 from cluster.roles.vrm.inventory.migration_log import MOVED
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.migration.settings import Compression, MigrationSettings
+from fusion.settings.migration import Compression, MigrationSettings
 from fusion.spec import GIB, Placement
 from tests.simulated.migration.test_migration_forecast import (
     GIGABIT_BPS,

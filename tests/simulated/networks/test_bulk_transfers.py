@@ -14,7 +14,7 @@ from cluster.rpc.v1 import common_pb2, network_pb2, vrm_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from cluster.runtime.network import Plane
 from fusion.base import seeds
-from fusion.networks.traffic.specification import Traffic, TransferSpec
+from fusion.settings.traffic import Traffic, TransferSpec
 from fusion.spec import Datacenter, Nic
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.networks.switched_datacenter import switched

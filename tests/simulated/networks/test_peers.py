@@ -11,7 +11,7 @@ from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
-from fusion.networks.traffic.specification import RequestSpec, Traffic
+from fusion.settings.traffic import RequestSpec, Traffic
 from tests.support.networks.switched_datacenter import web_datacenter
 from tests.support.worlds.site import Site, site
 

@@ -19,7 +19,7 @@ from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from fusion.networks.switching.config import Direction, Mirror, ToTunnel
 from fusion.networks.switching.pcapng import Captured, capture
-from fusion.networks.traffic.specification import RequestSpec, Traffic
+from fusion.settings.traffic import RequestSpec, Traffic
 from fusion.vms.guest.client_log import RequestOutcome
 from tests.support.networks.switched_datacenter import web_datacenter
 from tests.support.networks.tshark import TSHARK, read_valid

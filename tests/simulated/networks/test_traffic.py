@@ -19,8 +19,8 @@ from cluster.runtime.parties import VRM
 from fusion import spec
 from fusion.networks.gateway import gateway_uplink
 from fusion.networks.switching.config import Cable, HostSwitch, Uplink, Wiring
-from fusion.networks.traffic import specification
-from fusion.networks.traffic.specification import RequestSpec, pairs
+from fusion.settings import traffic as specification
+from fusion.settings.traffic import RequestSpec, pairs
 from fusion.spec import Nic
 from tests.support.networks.switched_datacenter import SWITCH, switched_trial, web_datacenter
 from tests.support.plugins.seeded_tests import rest_at_night

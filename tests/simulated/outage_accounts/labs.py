@@ -23,6 +23,7 @@ QUEUED = {
 }
 MANAGED = {
     "platform": "fusioncompute",
+    "storage": {"lease": "9s"},
     "vms": [DB, MEMBERS],
     "vrm": {"vms": ["e1", "e2"], "takeover": "30s"},
 }

@@ -67,7 +67,7 @@ def test_a_vm_is_promised_no_return_if_the_vrm_died_with_it(host, returns):
         dc.fault("host_crash", "h1")
         dc.run(6)
         assert (account(dc).returns_s is not None) == returns
-        dc.run(60)
+        dc.run(90)
         assert (dc.vms["app"].state == "running") == returns
 
 

@@ -40,7 +40,7 @@ def test_a_standby_that_waits_for_a_stalled_pool_is_not_blamed_on_fencing():
     with Datacenter.simulate(PROTECTED_ON_A_POOL) as dc:
         dc.run("15s")
         dc.fault("partition", "h3", peers="h1", planes=["storage"])
-        dc.run("6s")
+        dc.run("8s")
         assert "fencing" in lasting_causes(dc)
         dc.run("14s")
         assert set(lasting_causes(dc)) == {"no-storage", "pool-stall"}

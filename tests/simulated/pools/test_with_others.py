@@ -3,6 +3,7 @@
 import pytest
 
 from cluster import Datacenter, FusionError, Refused
+from cluster.roles.vrm.pools.client import PoolClient
 from tests.support.storage.pools import crash, gaps, losses, pool_file, pooled
 
 SAN = [{"name": "san", "datastores": [{"name": "gold", "capacity": "1TiB"}]}]
@@ -82,6 +83,17 @@ def test_a_lost_copy_protects_nothing_and_is_sent_anew():
         assert dc.sites.groups["shop"].state == "protected"
         dc.sites.groups["shop"].fail_back()
         assert losses(dc)["on-h1"] == 0
+
+
+def test_vms_that_resume_together_share_a_reading_of_their_pool(tmp_path, monkeypatch):
+    vms = [{"name": "vm-{}", "count": 60, "vcpus": 1, "memory": "512MiB"}]
+    with Datacenter.simulate(pool_file(top={"vms": vms, "clients": []})) as dc:
+        dc.save_state(tmp_path / "saved")
+    readings, read = [], PoolClient.read
+    monkeypatch.setattr(PoolClient, "read", lambda *it: readings.append(it) or read(*it))
+    with Datacenter.simulate(tmp_path / "saved") as dc:
+        assert {vm.state for vm in dc.vms} == {"running"}
+    assert len(readings) < 30
 
 
 def test_a_resume_ends_although_the_pool_stays_blocked(tmp_path):

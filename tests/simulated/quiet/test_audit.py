@@ -60,6 +60,7 @@ def forget_wait(owner: type, monkeypatch: pytest.MonkeyPatch) -> None:
 def audit_wait(owner: type) -> AuditResult:
     keys, faults = WAITS[owner]
     with auditing() as audit, Datacenter.simulate(BARE | keys) as dc:
+        dc.run("4s")
         for step in faults:
             dc.fault(step.fault, *step.target.split(), **step.options)
         dc.run("130s")

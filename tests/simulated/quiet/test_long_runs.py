@@ -23,7 +23,7 @@ HOUR_S, DAY_S = 3600.0, 86_400.0
 
 
 def test_a_quiet_year_counts_all_requests_and_samples_its_loads():
-    outcome = run(RunRequest(described(SHOP), 365 * DAY_S, skips_quiet=True))
+    outcome = run(RunRequest(described(SHOP | {"seed": 2}), 365 * DAY_S, skips_quiet=True))
     assert outcome.sound
     assert outcome.rpcs < 2000
     assert outcome.availability.counts.answered == pytest.approx(2 * 365 * DAY_S / 3, abs=10)

@@ -152,7 +152,7 @@ def test_a_resume_outlasts_a_crash_of_the_vrm(after_s: float) -> None:
         there.wait(1.0)
         there.world.run(there.world.start_vrm())
         wait_for_resume(there)
-        assert places(there) == saved().places
+        there.until(lambda: places(there) == saved().places, "the reports of all hosts")
         assert (complaints(there), failovers(there), there.found) == (["vrm.restarted"], [], [])
 
 

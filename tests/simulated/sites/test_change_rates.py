@@ -1,5 +1,7 @@
 """Copies carry what disk loads write, so the line decides whether an RPO is kept."""
 
+import re
+
 import pytest
 
 from cluster.tools.chaos.file import load as load_experiment
@@ -167,4 +169,5 @@ def test_a_failed_limit_names_the_cut_of_the_line(tmp_path, vm):
     )
     of_age, of_rpo = (observed_behind(each, evidence.run) for each in evidence.verdict.findings)
     assert "during the site_partition on lab" in of_age
-    assert of_rpo.endswith("the copy aged by 40s during the site_partition on lab")
+    aged = re.search(r"the copy aged by (\d+)s during the site_partition on lab$", of_rpo)
+    assert int(aged[1]) == pytest.approx(40, abs=1)  # samples are a second apart

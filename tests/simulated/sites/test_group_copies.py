@@ -10,8 +10,8 @@ from cluster.roles.vrm.clones.clones import Changes
 from cluster.roles.vrm.site_replication.records import user_of
 from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
+from fusion.base.volume_id import VolumeId
 from fusion.spec import GIB
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.clones import CloneSettings
 from tests.simulated.snapshots.test_snapshots import Orders
 from tests.support.sites.copied_groups import GROUP, two_sites

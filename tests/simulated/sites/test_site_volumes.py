@@ -103,6 +103,7 @@ def test_a_vm_without_the_volume_of_its_client_holds_the_start_up():
 
 def test_a_volume_that_was_exchanged_loses_no_entries_also_after_its_vm_is_gone():
     with paired_sites(shop(*[{"size": "10GiB"}] * 2, client=1), checked=False) as (paris, lyon):
+        paris.run(4)  # for entries on the volume
         group(paris).unprotect()
         paris.volumes["vol-00000001-1"].detach()
         attach(paris, "other")

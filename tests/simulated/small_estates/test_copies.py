@@ -10,7 +10,7 @@ from tests.support.storage.small_estates import crash, replicated, vm
 CUT = {"kind": "site_loss", "at": 10, "lasts": 60}
 CUT_OFF = {"kind": "partition", "targets": "h1", "at": 10}
 #: The launch takes this long, and copies are due at multiples of their interval since then.
-LAUNCH_S = 27
+LAUNCH_S = 9
 
 
 def restarts_from_copies(run):
@@ -45,7 +45,7 @@ def test_downtime_and_lost_writes(tmp_path, name):
 def test_a_pass_by_the_quick_boot_of_a_host_says_so(tmp_path, limit, is_told):
     datacenter = replicated("1m")
     del datacenter["hosts"][0]["boot"]
-    blip = crash("h1", 10, lasts=1)
+    blip = crash("h1", 28, lasts=1)
     evidence = simulate(tmp_path, datacenter, [blip], 200, expectations=[f"rpo_s <= {limit}"])
     assert evidence.verdict.judgement == "pass"
     assert any("would restart from its copy" in it.text for it in evidence.caveats) == is_told

@@ -12,7 +12,7 @@ import pytest
 from cluster.rpc.v1 import clones_pb2 as pb
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1.clones_pb2_grpc import ClonesStub
-from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import ClientSpec, Datacenter, Durability, Vnic
 from tests.simulated.snapshots.test_snapshots import (
     Orders,

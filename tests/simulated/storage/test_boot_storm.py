@@ -29,11 +29,11 @@ def erlang_wait_s(channels: int, load: float) -> float:
 
 
 def storm(iops: float) -> Datacenter:
-    """Return the packaged datacenter with all desktops started at the launch."""
+    """Return the packaged datacenter with all desktops created and started after the launch."""
     desktops = load("boot-storm")
     array = replace(desktops.arrays[0], iops=iops)
     clients = tuple(replace(client, every_s=1.0 / CLIENT_HZ) for client in desktops.clients)
-    vms = tuple(replace(vm, start=True) for vm in desktops.vms)
+    vms = tuple(vm if vm.start else replace(vm, start=True, created_s=3.0) for vm in desktops.vms)
     return replace(desktops, arrays=(array,), clients=clients, vms=vms)
 
 

@@ -12,8 +12,8 @@ from cluster.rpc.v1 import common_pb2, volumes_pb2, vrm_pb2
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.settings.disk_loads import DISK_PROFILES, DiskLoad, DiskRate
 from fusion.spec import Datacenter
-from fusion.storage.load_spec import DISK_PROFILES, DiskLoad, DiskRate
 from tests.support.availability.ha_world import SAN_1, disk_vm, stored
 from tests.support.worlds.site import RUNNING, Site
 
@@ -25,7 +25,8 @@ def booting() -> Datacenter:
     """Return VMs that together want three times the 400 operations a second of their array."""
     array = replace(SAN_1, iops=400.0, service_s=0.01)
     vms = [replace(disk_vm(f"v-{k}", boot_s=20.0), disk=LOAD) for k in range(VMS)]
-    return stored(vms, hosts=HOSTS, arrays=(array,))
+    datacenter = stored(vms, hosts=HOSTS, arrays=(array,))
+    return replace(datacenter, vms=tuple(replace(vm, created_s=2.0) for vm in datacenter.vms))
 
 
 def alarms(there: Site) -> list[int]:

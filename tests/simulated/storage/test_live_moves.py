@@ -10,8 +10,8 @@ import pytest
 
 from cluster.rpc.convert import qos_to_message
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from fusion.settings.disk_loads import DiskLoad, DiskRate, VolumeQos
 from fusion.spec import GIB, Datacenter
-from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.simulated.storage.test_volumes import SUCCEEDED, Volumes, change
 from tests.support.plugins.seeded_tests import rest_at_night
 from tests.support.storage.move_trial import SCENARIOS, run_move_trial
@@ -30,7 +30,7 @@ from tests.support.worlds.site import Site, site
 def served(datacenter: Datacenter | None = None) -> Iterator[tuple[Site, Volumes]]:
     """Yield a datacenter whose clients have written for a while."""
     with site(datacenter or three_arrays(0.25)) as there:
-        there.wait(3.0)
+        there.wait(4.5)
         yield there, Volumes(there)
 
 
@@ -160,7 +160,8 @@ def move_with_failures(volume: str, step: str, failures: Sequence[str]) -> tuple
         (ONLY, "hand-over", ["crash san-1"], False, False),
         (FIRST, "open", ["crash san-3"], True, False),
         (FIRST, "open", ["hang host", "crash vrm"], True, True),
-        (SECOND, "order", ["crash vrm", "cut vrm"], True, False),
+        (SECOND, "order", ["crash vrm", "cut vrm"], False, False),  # the order never arrives
+        (SECOND, "copy", ["crash vrm", "cut vrm"], True, False),
         (SECOND, "open", ["crash host", "crash san-1"], True, True),
     ],
 )

@@ -13,7 +13,7 @@ from cluster.roles.storage.write_order import WriteOrder
 from cluster.runtime.network import Plane
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import Datacenter, Durability
 from tests.simulated.bugs.replacing import replaced
 from tests.support.availability.protected_datacenter import Protected, protected_datacenter

@@ -20,13 +20,14 @@ from cluster.rpc.v1.volume_audit_pb2 import AuditVolumesQuery
 from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
 from cluster.runtime.network import Plane
 from cluster.simulated.network.wires import Quality
-from fusion.policy.hibernation_plan import HibernationPlan
+from fusion.base.volume_id import VolumeId
+from fusion.settings.hibernation import HibernationPlan
 from fusion.spec import GIB, Constant, VolumeSpec
 from fusion.storage.reservations import Action, ReservationCommand, ReservationType
-from fusion.storage.volume_id import VolumeId
 from tests.support.availability.ha_world import PAUSED
 from tests.support.sites.paired_sites import GROUP, paired_sites
 from tests.support.storage.shared_site import ARRAY, SHARED, Sharing, sharing, sharing_datacenter
+from tests.support.storage.volume_data import volume_data
 from tests.support.worlds.site import RUNNING
 
 
@@ -131,7 +132,7 @@ def test_the_volume_grows_moves_and_is_copied_while_its_vms_write() -> None:
         [copy] = shared.call(lambda: shared.volumes.ListVolumes(query)).volumes
         copy_id, facts = VolumeId.parse(copy.id), shared.facts()
         assert copy_id is not None
-        assert set() < facts.volume_data(copy_id) <= facts.volume_data(shared.at_array().id)
+        assert set() < volume_data(facts, copy_id) <= volume_data(facts, shared.at_array().id)
         assert (copy.shared, copy_id in facts.shared()) == (True, False)
         shared.check()
 

@@ -9,8 +9,8 @@ import pytest
 from cluster import Datacenter
 from cluster.roles.vrm.volumes.audit_clients import AuditHosts
 from cluster.roles.vrm.volumes.corrections import VolumeCorrections
-from fusion.availability.fault_tolerance.settings import PairSettings
-from fusion.storage.load_spec import VolumeQos
+from fusion.settings.disk_loads import VolumeQos
+from fusion.settings.fault_tolerance import PairSettings
 from tests.simulated.bugs.replacing import replaced
 from tests.simulated.storage.test_volume_limits import SECOND, corrections, served, two_volumes
 from tests.support.worlds.simulations import settle, simulate, violations, world_of

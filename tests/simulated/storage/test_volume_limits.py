@@ -14,8 +14,8 @@ from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from fusion import spec
+from fusion.settings.disk_loads import DiskLoad, DiskRate, VolumeQos
 from fusion.spec import GIB, ClientSpec, Durability
-from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.support.availability.ha_world import RENEWAL_S, SAN_1, SAN_2, disk_vm, stored
 from tests.support.worlds.simulations import send, settle, simulate, violations, world_of
 

@@ -20,9 +20,10 @@ from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.volumes_pb2_grpc import VolumesStub
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
+from fusion.base.volume_id import VolumeId
 from fusion.spec import GIB, ClientSpec, Datacenter, DatastoreSpec, Durability
-from fusion.storage.volume_id import VolumeId
 from tests.support.availability.ha_world import SAN_1, SAN_2, disk_vm, stored
+from tests.support.storage.volume_data import volume_data
 from tests.support.worlds.site import Site, site
 
 RUNNING, STOPPED = common_pb2.VM_STATE_RUNNING, common_pb2.VM_STATE_STOPPED
@@ -104,11 +105,11 @@ def test_volumes_leave_a_linked_clone_with_all_of_their_content() -> None:
         change(there, "StopVm", "copy")
         kept = there.world.arrays["san-1"].facts
         assert kept is not None
-        before = kept.volume_data(VolumeId(int(first.removeprefix("vol-"))))
+        before = volume_data(kept, VolumeId(int(first.removeprefix("vol-"))))
         task = volumes.ask("Detach", volume=first)
         kill_vrm(there)
         assert there.end(task).status == SUCCEEDED
-        assert kept.volume_data(VolumeId(int(first.removeprefix("vol-")))) == before
+        assert volume_data(kept, VolumeId(int(first.removeprefix("vol-")))) == before
         there.until(lambda: there.vms()["other"].state == RUNNING, "VM other to run")
         change(there, "DeleteVm", "copy")
         change(there, "StopVm", "other")

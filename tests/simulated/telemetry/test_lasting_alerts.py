@@ -112,7 +112,7 @@ def test_an_alert_of_written_series_fires_without_the_vrm(alert, tmp_path):
 @pytest.mark.parametrize("is_closed", [True, False])
 def test_clients_that_never_had_an_answer_have_an_alert(is_closed, tmp_path):
     alert = "FusionClientsNeverAnswered"
-    slow = SERVED | {"vms": [SERVED["vms"][0] | {"boot": "30s"}]}
+    slow = SERVED | {"vms": [SERVED["vms"][0] | {"boot": "30s", "created_at": "1s"}]}
     with launching(described(slow, tmp_path)) as dc:
         run = ScrapedRun(dc, alert)
         run.run(2)

@@ -55,6 +55,22 @@ def test_each_scrape_has_the_account_of_status(story, simulated):
     assert values(samples, BEGAN, "name") == {}
 
 
+@pytest.mark.parametrize("heals", [False, True])
+def test_a_first_scrape_after_skipped_time_has_the_outage(simulated, heals):
+    clients = [{"vms": "app", "every": "1s"}]
+    with simulated(estate("fusioncompute", vm("app"), clients=clients)) as dc:
+        dc.fault("guest_hang", "app")
+        dc.run(30)
+        dc.vms["app"].stop()
+        if heals:
+            dc.vms["app"].start()
+        assert dc.run("2m").skipped_s
+        (account,) = (each for each in dc.outages() if each.name == "app")
+        samples = WorldMetrics(dc).of("launcher")
+        assert values(samples, LOST, "cause", name="app") == within(1, seconds_by_cause(account))
+        assert bool(values(samples, BEGAN, "cause", name="app")) is not heals
+
+
 def test_a_guest_that_waits_for_another_vm_is_named_with_its_need(simulated):
     content, fault, *_ = SITUATIONS["guest waits"]
     with simulated(content) as dc:
@@ -116,6 +132,7 @@ def test_an_array_that_does_not_answer_serves_no_iops():
             dc.run(4)
             return values(metrics.of("agent"), "fusion_vm_disk_served_iops", "vm_name")["db"]
 
+        assert served_to_db() > 0
         with dc.fault("partition", "san-1"):
             assert served_to_db() == 0
         assert served_to_db() > 0

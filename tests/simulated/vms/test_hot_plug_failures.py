@@ -8,8 +8,8 @@ import pytest
 
 from cluster import Datacenter, Refused, Task
 from fusion import spec
+from fusion.settings.hot_plug import GuestSystem
 from fusion.spec import GIB
-from fusion.vms.hot_plug.spec import GuestSystem
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.worlds.simulations import settle, simulate, violations, world_of
 

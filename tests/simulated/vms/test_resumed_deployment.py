@@ -15,7 +15,9 @@ def test_a_vm_that_waits_for_a_restart_is_not_started_as_well() -> None:
     """It is lost while the deployment waits for a VM that boots slowly."""
     lost = replace(disk_vm("lost"), pinned_to="cna-01", boot_s=2.0)
     slow = replace(disk_vm("slow"), pinned_to="cna-02", boot_s=60.0)
-    with SimulatedWorld(stored([lost, slow]), 1) as world:
+    plain = stored([lost, slow])
+    scheduled = tuple(replace(vm, created_s=1.0) for vm in plain.vms)  # so that they boot
+    with SimulatedWorld(replace(plain, vms=scheduled), 1) as world:
         here = Site(world)
         world.launch()
         here.wait(10.0)

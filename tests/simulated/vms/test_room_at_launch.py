@@ -8,8 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from cluster.simulated.runs.run import RunRequest, run
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.launch import place_launch
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import (
     GIB,
     Admission,

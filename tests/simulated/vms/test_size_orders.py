@@ -13,7 +13,7 @@ from cluster.files.datacenter import load
 from cluster.simulated.operators.operations import MIXES, Operations
 from fusion.base import seeds
 from fusion.fleet.frames import FleetFrames
-from fusion.hosts.memory.spec import PAGE_BITS
+from fusion.settings.guest_memory import PAGE_BITS
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.site import site
 

@@ -122,10 +122,10 @@ def test_a_task_begins_at_once_only_where_it_is_next_anyhow(loop: VirtualLoop, a
     loop.call_at(2.0, lambda: begin("second", wait=True))
     loop.run_until(1.5)
     assert seen == (["first begins"] if alone else ["another", "first begins"])
-    assert party.open_tasks() == []
+    assert all(task.done() for task in party._tasks)
     loop.run_until(3.0)
     assert seen[-2:] == ["second begins", "second ends"]
-    assert party.open_tasks() == []
+    assert all(task.done() for task in party._tasks)
 
 
 def test_a_task_of_a_frozen_party_begins_when_it_is_thawed(loop: VirtualLoop) -> None:
@@ -273,7 +273,7 @@ def test_the_dead_fail_no_run(loop: VirtualLoop) -> None:
     loop.end_party(party)
     loop.run_until(2.0)
     gc.collect()
-    assert party.open_tasks() == []
+    assert all(task.done() for task in party._tasks)
 
 
 def test_what_the_dead_leave_to_the_garbage_fails_no_run(

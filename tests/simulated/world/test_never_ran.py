@@ -32,7 +32,9 @@ def test_vms_without_room_are_named_with_the_reason() -> None:
 def test_a_run_that_is_too_short_says_so() -> None:
     (found,) = run(RunRequest(small_datacenter(), 1.0)).never_ran
     assert found.why == "not created before the end of the run"
-    (found,) = run(RunRequest(small_datacenter(), 3.0)).never_ran
+    plain = small_datacenter()
+    scheduled = tuple(replace(vm, created_s=1.0) for vm in plain.vms)  # so that they boot
+    (found,) = run(RunRequest(replace(plain, vms=scheduled), 3.0)).never_ran
     assert found.why == "still booting at the end of the run"
 
 

@@ -91,7 +91,7 @@ def test_nothing_in_a_finally_reaches_anybody(nodes: Nodes) -> None:
     nodes.loop.run_until(60.0)
     assert actor.log == ["finally", "tried all"]
     assert nodes.asked == []
-    assert actor.process.party.open_tasks() == []
+    assert all(task.done() for task in actor.process.party._tasks)
     assert not actor.process.alive
 
 
@@ -132,7 +132,7 @@ def test_who_retries_for_ever_ends_all_the_same(nodes: Nodes) -> None:
     actor.process.kill()
     nodes.loop.run_until(1.0)
     assert actor.log == ["finally"]
-    assert actor.process.party.open_tasks() == []
+    assert all(task.done() for task in actor.process.party._tasks)
 
 
 def test_callers_of_the_dead_hear_unavailable_and_servers_of_its_calls_are_cancelled(
@@ -291,7 +291,7 @@ def test_a_process_may_be_killed_while_it_hangs(nodes: Nodes) -> None:
     actor.process.kill()
     assert nodes.loop.run_until_complete(call) == ("UNAVAILABLE", 1.001)
     assert nodes.asked == []
-    assert actor.process.party.open_tasks() == []
+    assert all(task.done() for task in actor.process.party._tasks)
     assert nodes.loop.frozen == 0
 
 

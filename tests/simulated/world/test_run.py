@@ -111,9 +111,9 @@ def test_the_journal_has_events_of_all_parties_in_order() -> None:
     entries = journal.last(1000)
     assert [entry.time_s for entry in entries] == sorted(entry.time_s for entry in entries)
     assert {"vrm", "cna-01", "cna-02", "cna-03"} <= {entry.party for entry in entries}
-    about = journal.last(2, ["i-00000001"])
+    about = journal.last(2, ["cna-01"])
     assert len(about) == 2
-    assert all("i-00000001" in str(entry) for entry in about)
+    assert all("cna-01" in str(entry) for entry in about)
 
 
 def test_the_journal_has_calls_that_failed() -> None:

@@ -291,7 +291,8 @@ def test_a_call_that_is_never_answered_is_named(launched: Launched) -> None:
 
 
 def test_a_task_that_never_ends_is_named(launched: Launched) -> None:
-    world = launched(SINGLE, until_s=0.9)
+    scheduled = tuple(replace(vm, created_s=1.0) for vm in SINGLE.vms)  # so that they boot
+    world = launched(replace(SINGLE, vms=scheduled), until_s=0.9)
     Watchdog(world, task_s=2.0)
     with pytest.raises(Stuck, match=r"task t-000001 \(.*\) has been running since"):
         world.run_until(20.0)
@@ -311,6 +312,7 @@ def test_ordinary_hours_are_not_stuck(launched: Launched) -> None:
     [0.0, 1.0005, 5.0, 0.5, 1.0, 12.0],
 )
 def test_closing_leaves_nothing(instant_s: float) -> None:
+    gc.collect()  # what earlier tests have left
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         world = SimulatedWorld(PACKED if instant_s == 5.0 else SINGLE, 1)

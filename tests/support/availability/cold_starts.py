@@ -20,7 +20,8 @@ H1_DIES = {"kind": "host_crash", "at": 10, "targets": "h1"}
 
 
 def vm(name, boot=20, host="h1", **keys):
-    return {"name": name, "vcpus": 1, "memory": "2GiB", "boot": boot, "initial_host": host} | keys
+    timers = {"boot": boot, "shutdown": 5}
+    return {"name": name, "vcpus": 1, "memory": "2GiB", "initial_host": host} | timers | keys
 
 
 def estate(platform, *vms, array_boot=0, cluster=None, asked="app", **keys):

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import ClientSpec, ClusterSpec, Datacenter, Durability, StorageFault
 from tests.support.worlds.trial import STORED_PLAN, stored_datacenter
 

@@ -129,7 +129,7 @@ def formed(datacenter: Datacenter, seed: int = 1) -> Iterator[Clustered]:
     with site(datacenter, seed) as there:
         found = Clustered(there)
         there.until(found.complete, "all members")
-        there.wait(2.0 + 0.37 * seed % 1.0)
+        there.wait(4.0 + 0.37 * seed % 1.0)
         if datacenter.guest_clusters[0].together and datacenter.clients:
             there.wait(AVOID_S)  # until clients call all members
             while found.last_writer() != 1:  # let the first VM have the turn

@@ -2,6 +2,8 @@
 
 from cluster import Datacenter
 
+VM = {"vcpus": 1, "memory": "1GiB", "boot": "10s", "shutdown": "5s"}
+
 
 def estate(platform, hosts=3, *, off=0, cluster=None, vms=None, host=None, **keys):
     """Return a file with ``hosts`` that are on, each with one VM: vm-1 is on h1.
@@ -18,7 +20,7 @@ def estate(platform, hosts=3, *, off=0, cluster=None, vms=None, host=None, **key
         "hosts": [
             {"name": f"h{n}", "start": n <= hosts, **hardware} for n in range(1, hosts + off + 1)
         ],
-        "vms": [{"name": name, "vcpus": 1, "memory": "1GiB", **it} for name, it in entries.items()],
+        "vms": [{"name": name, **VM, **it} for name, it in entries.items()],
         **keys,
     }
 

@@ -12,8 +12,8 @@ from cluster.runtime.parties import PARTIES
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.runs.availability import measure, read_back
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.hosts.memory.profiles import PROFILES
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import (
     GIB,
     ArraySpec,

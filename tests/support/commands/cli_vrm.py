@@ -13,6 +13,7 @@ import grpc
 
 from cluster.live.run import processes
 from cluster.live.run.run_state import RunState
+from cluster.rpc.balancing import balancing_to_message
 from cluster.rpc.convert import migration_to_message
 from cluster.rpc.enumerations import HOST_STATES, VM_STATES
 from cluster.rpc.errors import streaming, unary
@@ -25,7 +26,8 @@ from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceServicer
 from cluster.rpc.v1.vrm_pb2_grpc import VrmServicer
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.hosts.states import HostState
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.migration import MigrationSettings
+from fusion.spec import ClusterSpec
 from fusion.vms.states import VmAction, VmState, next_state
 
 GIB = 1 << 30
@@ -160,6 +162,7 @@ class FakeVrm(VrmServicer):
                 memory_bytes=250 * GIB,
                 memory_used_bytes=20 * GIB,
                 migration=migration_to_message(MigrationSettings()),
+                balancing=balancing_to_message(ClusterSpec(name).balancing),
             )
             for name in names
         ]
@@ -375,6 +378,26 @@ class NoPairs(FaultToleranceServicer):
         return pairs_pb2.ListPairsAnswer()
 
 
+class NothingToReport(grpc.GenericRpcHandler):
+    """Empty replies to the other queries of ``fusion status``, unless a test serves them itself."""
+
+    QUERIES = (
+        "ListAlarms",
+        "GetSites",
+        "ListWaits",
+        "ListServices",
+        "ListServiceChanges",
+        "ListRolls",
+    )
+
+    def service(self, details: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler | None:
+        async def reply(*_: object) -> bytes:
+            return b""
+
+        is_known = details.method.rpartition("/")[2] in self.QUERIES
+        return grpc.unary_unary_rpc_method_handler(reply) if is_known else None
+
+
 class ServedVrm:
     """A ``FakeVrm`` on its own port, served by its own thread.
 
@@ -422,6 +445,7 @@ class ServedVrm:
         self._server = grpc.aio.server()
         add_services(self._server, self.vrm, self._pairs)
         self._add_others(self._server)
+        self._server.add_generic_rpc_handlers([NothingToReport()])
         self.port = self._server.add_insecure_port(f"127.0.0.1:{self.port}")
         await self._server.start()
         self._ready.set()

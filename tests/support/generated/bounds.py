@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator, Set
 from itertools import permutations
 
 from cluster.simulated.network.wires import KEEPALIVE_S
-from fusion.availability.services.spec import GroupKind, ServiceGroup
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
 from fusion.chaos.faults.schedule import Fault
+from fusion.settings.services import GroupKind, ServiceGroup
 from tests.support.generated.periods import Period, covers, widened, within
 from tests.support.generated.truth import ALWAYS, Guests, Truth
 

@@ -18,7 +18,7 @@ from cluster.roles.vrm.inventory.wait_log import WaitLog
 from cluster.roles.vrm.waits.restart_estimates import RestartEstimator
 from cluster.simulated.world.power import SimulatedPowerSupply
 from cluster.tools.chaos.observation.services import ObservedServices
-from cluster.tools.fault_forecast import program
+from cluster.tools.fault_forecast import program, running
 from fusion.availability.guest_record import record as guest_record
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.services.member_links import MemberLinks, Separations
@@ -281,5 +281,5 @@ BUGS: dict[str, Callable[[], Bug]] = {
 
 if __name__ == "__main__":
     _wrong = _without_vm_changes if _FORGETS_BOOTS in os.environ else _with_history_of_hosts
-    with replaced(program, "present_with", _wrong):
+    with replaced(running, "present_with", _wrong):
         program.main()

@@ -5,6 +5,7 @@ base:
   share: 1
   file:
     datacenter: paris
+    platform: none
     clusters: [{name: main}]
     hosts:
       - &host {name: h1, cluster: main, rack: r1, cores: !one [8, 16], memory: !one [32GiB, 64GiB], boot: !one [0s, 5s, 20s]}
@@ -247,12 +248,22 @@ no-restarts:
   file: !one [{vms: [{name: $vm, ha: false}]}, {clusters: [{name: main, ha: false}]}]
 
 platforms:
-  share: 0.06
+  share: 0.3
   not_with: [leases]  # which are shorter than the watchdog
-  file: {platform: !one [vsphere, proxmox, fusioncompute]}
-  faults:
+  file:
+    platform: !one [vsphere, vsphere, proxmox, proxmox, fusioncompute]
+    <<: &typical-values
+      hosts: !one [[], [], [{name: $host, boot: null}]]
+      vms: !one [[], [{name: $vm, boot: null, shutdown: null}]]
+  faults: &past-the-lease
     - {fault: !one [host_crash, host_hang], target: $host, lasts: [70, 140]}
     - {fault: partition, target: $host, planes: [management], lasts: [70, 140]}
+
+default-platform:
+  share: 0.55
+  not_with: [platforms]
+  file: {platform: null, <<: *typical-values}
+  faults: *past-the-lease
 
 quorum:
   share: 0.06

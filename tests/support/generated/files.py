@@ -18,11 +18,15 @@ def draw_file(capabilities: Iterable[Capability], random: Random) -> dict[str, A
 
 
 def _merge(present: Any, added: Any, choices: Choices) -> Any:
-    """Merge mappings by key, and lists of named entries by name. Replace all other values."""
+    """Merge mappings by key, and lists of named entries by name. Replace all other values.
+
+    A key whose value is null is removed.
+    """
     added = choices.choose(added)
     if isinstance(added, dict):
         kept = present if isinstance(present, dict) else {}
-        return kept | {key: _merge(kept.get(key), part, choices) for key, part in added.items()}
+        merged = kept | {key: _merge(kept.get(key), part, choices) for key, part in added.items()}
+        return {key: part for key, part in merged.items() if part is not None}
     if not isinstance(added, list):
         return added
     entries = [choices.choose(entry) for entry in added]

@@ -27,6 +27,7 @@ sys.stdin.read()
 #: Each of three machines has one host.
 FILE = """
 datacenter: spread
+platform: none
 heartbeat: {interval: 2s, misses: 5}
 hosts:
   - name: "cna-{:02d}"

@@ -19,8 +19,8 @@ from cluster.runtime.role import Endpoint
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.stores import MemoryDisk
-from fusion.hosts.memory.spec import GuestMemory, Mix, WriteSet
-from fusion.migration.settings import Compression, MigrationSettings
+from fusion.settings.guest_memory import GuestMemory, Mix, WriteSet
+from fusion.settings.migration import Compression, MigrationSettings
 from fusion.spec import GIB, ArraySpec, HostSpec, VmSpec
 from fusion.vms.states import VmState, vm_id
 from tests.support.storage.storage_world import (

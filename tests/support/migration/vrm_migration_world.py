@@ -12,7 +12,7 @@ import grpc
 
 from cluster.rpc.v1 import agent_pb2, common_pb2, storage_pb2, storage_pb2_grpc, vrm_pb2
 from cluster.runtime.network import Plane
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import ClusterSpec, Datacenter, Placement, VmSpec
 from fusion.vms.states import VmState, vm_number
 from tests.support.availability.ha_world import INTERVAL_S, disk_vm, stored

@@ -18,7 +18,7 @@ from fusion.networks.switching.config import (
     Uplink,
     Wiring,
 )
-from fusion.networks.traffic.specification import RequestSpec, Traffic
+from fusion.settings.traffic import RequestSpec, Traffic
 from fusion.spec import ClientSpec, Datacenter, Vnic
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.worlds.trial import stored_datacenter

@@ -26,7 +26,7 @@ from cluster.simulated.world.stores import MemoryDisk
 from fusion.networks.shaping.settings import UNSHAPED, PortShaping
 from fusion.networks.switching.config import DistributedSwitch, Mirror, NetworkConfig, PortGroup
 from fusion.networks.switching.ports import Port
-from fusion.networks.traffic.specification import Traffic, TransferSpec
+from fusion.settings.traffic import Traffic, TransferSpec
 from fusion.spec import Dom0, Nic
 from tests.support.worlds.agent_world import host, vm
 from tests.support.worlds.virtual_time import virtual_loop

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from cluster.files.datacenter import load
-from fusion.networks.traffic.specification import Traffic
+from fusion.settings.traffic import Traffic
 from fusion.spec import Datacenter
 
 #: Actions of operators that balancing has to take into account.

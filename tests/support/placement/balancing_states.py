@@ -8,15 +8,15 @@ from typing import Any
 
 import numpy as np
 
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import ClusterState, HostColumns, Plan, VmColumns
+from fusion.policy.rules import Tenancy, rules_of
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     Criterion,
     PowerSettings,
     Rule,
 )
-from fusion.policy.balancing.state import ClusterState, HostColumns, Plan, VmColumns
-from fusion.policy.rules import Tenancy, rules_of
 
 GIB = 2**30
 CORE_MHZ = 2000.0

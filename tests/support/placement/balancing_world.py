@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import balancing_pb2_grpc
-from fusion.policy.balancing.settings import Automation, BalancingSettings, Rule
+from fusion.settings.balancing import Automation, BalancingSettings, Rule
 from fusion.spec import ClusterSpec, Datacenter
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.worlds.site import Site, site

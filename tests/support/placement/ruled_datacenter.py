@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from fusion.policy.balancing.settings import Across, Rule, RuleKind, Strength
+from fusion.settings.balancing import Across, Rule, RuleKind, Strength
 from fusion.spec import Datacenter
 from tests.support.worlds.trial import stored_datacenter
 

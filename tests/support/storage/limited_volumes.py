@@ -13,8 +13,8 @@ from cluster.simulated.operators.disk_load_orders import LIMITING
 from fusion.chaos.faults.distributions import Exponential
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.plan import Recurrence
+from fusion.settings.disk_loads import DiskLoad, DiskRate, VolumeQos
 from fusion.spec import GIB, Datacenter, DatastoreSpec
-from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.trial import STORED_PLAN, Trial, run_trial, stored_datacenter
 

@@ -1,4 +1,4 @@
-"""Run one suite of the tests, and say what was left out, skipped, repeated or has failed.
+"""Run one suite of the tests, and say what was selected, skipped, repeated or has failed.
 
 Two runs of pytest go side by side: "live" has the tests that launch a datacenter or a browser and
 mostly wait, "model" all others.
@@ -23,8 +23,7 @@ import pytest
 
 from cluster.system.machine import cores
 from tests.support.suites import default_run, notes, repetition
-from tests.support.suites.division import LONG, NIGHTLY, SHORT, SLICES, SUITES
-from tests.support.suites.selection import COMMON, ONLY, SLICE_NAMES, SLICE_NUMBERS
+from tests.support.suites.division import NIGHTLY, SHORT, SUITES
 
 MODEL, LIVE = PARTS = ("model", "live")
 #: The run of listed live tests that have failed.
@@ -61,8 +60,6 @@ def main() -> int:
     failed += runs.broken()
 
     summary = [heading, *runs.notes(notes.SELECTED)]
-    if runs.notes(notes.LEFT_OUT):
-        summary.append(f"The names of the cases left out are in {results}/*/{notes.LEFT_OUT}.")
     summary += listing("Skipped", runs.notes(notes.SKIPPED))
     summary += listing(f"Repeated after a failure, as {repetition.FILE} allows", again)
     summary += listing("Failed", failed)
@@ -80,35 +77,13 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser("python -m tests.support.suites", description=__doc__)
     parser.add_argument("suite", choices=SUITES)
     parser.add_argument("--part", choices=PARTS, help="only one of the two runs")
-    parser.add_argument("--slice", choices=SLICE_NAMES, help="of the long suite; else by commit")
     parser.add_argument("--minutes", type=float, help="of the nightly suite; else one whole round")
     options = parser.parse_args(arguments)
-    if options.slice and options.suite != LONG:
-        parser.error("only the long suite has slices")
     if options.minutes is not None and options.suite != NIGHTLY:
         parser.error("only the nightly suite takes a number of minutes")
     if options.minutes is not None and not 0 < options.minutes < math.inf:
         parser.error("the minutes have to be a number above 0")
-    if not options.slice:
-        options.slice = slice_of_commit(Path.cwd()) if options.suite == LONG else SLICE_NUMBERS[0]
     return options
-
-
-def slice_of_commit(checkout: Path) -> str:
-    """Return the slice whose turn it is; outside a repository the first one."""
-    if not (checkout / ".git").exists():
-        return SLICE_NUMBERS[0]
-
-    def git(*arguments: str) -> str:
-        try:
-            return subprocess.check_output(["git", *arguments], cwd=checkout, text=True).strip()
-        except (OSError, subprocess.CalledProcessError) as error:
-            sys.exit(f"git cannot choose the slice ({error}); mend that, or set SLICE")
-
-    # A shallow clone has the same number of commits each time.
-    if git("rev-parse", "--is-shallow-repository") == "true":
-        return SLICE_NUMBERS[int(git("rev-parse", "HEAD"), 16) % SLICES]
-    return SLICE_NUMBERS[int(git("rev-list", "--count", "HEAD")) % SLICES]
 
 
 def seed_options(suite: str) -> list[str]:
@@ -122,19 +97,13 @@ def seed_options(suite: str) -> list[str]:
 def heading_of(options: argparse.Namespace, seeds: Sequence[str]) -> str:
     if options.suite == NIGHTLY:
         return f"The nightly suite. To repeat a case: .venv/bin/pytest {' '.join(seeds)} 'CASE'"
-    if options.slice == COMMON:
-        return "The common part of the long suite, without a slice."
-    if options.slice.startswith(ONLY):
-        return f"Slice {options.slice.removeprefix(ONLY)} of {SLICES}, without the common part."
-    if options.suite == LONG and options.slice in SLICE_NUMBERS:
-        return f"The long suite, with slice {options.slice} of {SLICES}. SLICE=all runs them all."
     return f"The {options.suite} suite."
 
 
 def arguments_of(part: str, options: argparse.Namespace) -> list[str]:
     """Return the options of pytest that select the cases of a part, and share them out."""
     # After the crash of a worker, xdist would repeat its test, or wait for ever.
-    arguments = [f"--suite={options.suite}", f"--slice={options.slice}", "--max-worker-restart=0"]
+    arguments = [f"--suite={options.suite}", "--max-worker-restart=0"]
     by_file = ["--dist=loadfile", "--no-loadscope-reorder"]  # the cases of a file share fixtures
     if options.minutes:
         arguments.append(f"--deadline={time.time() + 60 * options.minutes}")

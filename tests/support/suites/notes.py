@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-SELECTED, LEFT_OUT, SKIPPED, FAILED = "selected.txt", "left-out.txt", "skipped.txt", "failed.txt"
+SELECTED, SKIPPED, FAILED = "selected.txt", "skipped.txt", "failed.txt"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -1,25 +1,17 @@
-"""Plugin of pytest with ``--suite``, which selects cases by their times, and orders them."""
+"""Plugin of pytest with ``--suite``, which selects cases by their markers, and orders them."""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 import pytest
 
 from tests.support.plugins.launch_world import world_of
 from tests.support.plugins.seeded_tests import name_with_listed_seed
-from tests.support.suites import account, default_run, division, night, notes, times
-from tests.support.suites.division import LONG, NIGHTLY, SHORT, SLICES, SUITES, Case, Division
-from tests.support.suites.times import Records
-
-ALL_SLICES = "all"
-#: The cases that each long run has, without any slice.
-COMMON = "common"
-#: Prefix of the number of a slice that runs without the common cases.
-ONLY = "only-"
-SLICE_NUMBERS = tuple(str(number + 1) for number in range(SLICES))
-SLICE_NAMES = (*SLICE_NUMBERS, ALL_SLICES, COMMON, *(ONLY + number for number in SLICE_NUMBERS))
+from tests.support.suites import default_run, division, night, notes, times
+from tests.support.suites.division import LONG, NIGHTLY, SHORT, SUITES, Case
+from tests.support.suites.times import Records, function_of
 
 #: A test may take this many times its recorded time, since the machine may be slow or busy.
 _PATIENCE = 30
@@ -27,9 +19,6 @@ _PATIENCE = 30
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--suite", choices=SUITES, help="run only the cases of this suite")
-    parser.addoption(
-        "--slice", choices=SLICE_NAMES, default=ALL_SLICES, help="the slice of the long suite"
-    )
 
 
 @pytest.hookimpl(wrapper=True)
@@ -38,17 +27,21 @@ def pytest_collection_modifyitems(
 ) -> Iterator[None]:
     collected = list(items)  # so that -m and -k move no case to another suite
     result = yield
+    is_default_run = default_run.applies(config)
+    suite = SHORT if is_default_run else config.option.suite
     recorded = Records(config.rootpath)
     for item in items:
         item.stash[night.EXPECTED_S] = _expected_s(item, recorded)
         _extend_time_limit(item)
-    is_default_run = default_run.applies(config)
-    suite = SHORT if is_default_run else config.option.suite
     if is_default_run and (failures := default_run.failures_to_repeat(config, items)):
         _keep(config, items, failures)
         items.sort(key=_has_launch)
     elif suite:
-        _keep(config, items, _of_suite(suite, config, collected, items, recorded))
+        _check_functions(collected)
+        _mark_by_times(collected, recorded)
+        selected = [item for item in items if _is_in(suite, item)]
+        notes.append_once(config, notes.SELECTED, _account(selected, items))
+        _keep(config, items, {item.nodeid for item in selected})
         if suite != NIGHTLY:
             _put_slow_files_first(items)
             # A launch leaves threads and Ray running, and other tests fork or count threads.
@@ -58,68 +51,51 @@ def pytest_collection_modifyitems(
     return result
 
 
-def _of_suite(
-    suite: str,
-    config: pytest.Config,
-    collected: list[pytest.Item],
-    asked: list[pytest.Item],
-    recorded: Records,
-) -> set[str]:
-    """Return the names of the suite's cases, and note what it has of those that are ``asked``."""
-    cases = {item.nodeid: _case_of(item, recorded) for item in collected}
-    if functions := division.only_at_night(list(cases.values())):
-        raise pytest.UsageError(
-            f"a test without a launch needs a case that is not nightly: {', '.join(functions)}"
-        )
-    divided = division.divide(list(cases.values()))
-    left_out = set()
-    if suite == SHORT:
-        names = set(divided.short)
-    elif suite == LONG:
-        names = of_long_suite(divided, config.option.slice)
-        left_out = set().union(*divided.slices) - names
-    else:
-        properties = {item.nodeid for item in collected if item.get_closest_marker("hypothesis")}
-        names = (cases.keys() - divided.short - divided.long) | properties
-
-    def among(wanted: set[str]) -> list[Case]:
-        return [cases[item.nodeid] for item in asked if item.nodeid in wanted]
-
-    summary = account.of_selection(among(names), among(set(cases)), among(left_out))
-    notes.append_once(config, notes.SELECTED, summary)
-    notes.append_once(config, notes.LEFT_OUT, [case.name for case in among(left_out)])
-    return names
-
-
-def of_long_suite(divided: Division, slice_name: str) -> frozenset[str]:
-    """Return the names of the cases that the long suite has with one of ``SLICE_NAMES``."""
-    if slice_name == ALL_SLICES:
-        return divided.long.union(*divided.slices)
-    if slice_name == COMMON:
-        return divided.long
-    of_slice = divided.slices[int(slice_name.removeprefix(ONLY)) - 1]
-    return of_slice if slice_name.startswith(ONLY) else of_slice | divided.long
-
-
-def _case_of(item: pytest.Item, recorded: Records) -> Case:
+def _is_in(suite: str, item: pytest.Item) -> bool:
     marks = {mark.name for mark in item.iter_markers()}
-    live = "live" in marks
+    is_ungated_launch = "live" in marks and marks.isdisjoint(("gate", "sample"))
+    if is_ungated_launch or not marks.isdisjoint((NIGHTLY, "further")):
+        return suite == NIGHTLY
+    if suite == NIGHTLY:
+        return "hypothesis" in marks  # it gets a new seed
+    return suite == (SHORT if "sample" in marks else LONG)
 
-    def cost_s(time: times.Time) -> float:
-        """Other tests run while a launch waits, but any other waiting test holds up its core."""
-        return time.processor_s if live else time.total_s
 
-    own = recorded.find(item.nodeid)
-    return Case(
-        item.nodeid,
-        None if own is None else cost_s(own),
-        {name: cost_s(time) for name, time in _shared_fixtures(item, recorded).items()},
-        live=live,
-        world=world_of(item),
-        planted="planted" in marks,
-        nightly=NIGHTLY in marks,
-        estimate_s=cost_s(recorded.estimate(item.nodeid)) if own is None else 0.0,
-    )
+def _check_functions(items: Sequence[pytest.Item]) -> None:
+    """Refuse a function without a launch that would run only at night."""
+    by_day = (it for it in items if _has_launch(it) or not it.get_closest_marker(NIGHTLY))
+    if hidden := _functions(items) - _functions(by_day):
+        names = ", ".join(sorted(hidden))
+        raise pytest.UsageError(
+            f"a test without a launch needs a case that is not nightly: {names}"
+        )
+
+
+def _mark_by_times(items: Sequence[pytest.Item], recorded: Records) -> None:
+    cases = []
+    for item in items:
+        own = recorded.find(item.nodeid)
+        if own and not (_has_launch(item) or item.get_closest_marker(NIGHTLY)):
+            fixtures = _shared_fixtures(item, recorded).items()
+            cases.append(Case(item.nodeid, own.total_s, {it: at.total_s for it, at in fixtures}))
+    marked = {"sample": division.sample(cases), "further": division.further(cases)}
+    for item in items:
+        for marker in (marker for marker, names in marked.items() if item.nodeid in names):
+            item.add_marker(marker)
+
+
+def _account(selected: Sequence[pytest.Item], among: Sequence[pytest.Item]) -> Iterator[str]:
+    for live, title in ((False, "Without a launch"), (True, "With a launch")):
+        some, whole = ([it for it in of if _has_launch(it) == live] for of in (selected, among))
+        if whole:
+            yield (
+                f"{title}, selected: {len(some):,} of {len(whole):,} cases, "
+                f"{len(_functions(some)):,} of {len(_functions(whole)):,} functions."
+            )
+
+
+def _functions(items: Iterable[pytest.Item]) -> set[str]:
+    return {function_of(item.nodeid) for item in items}
 
 
 def _shared_fixtures(item: pytest.Item, recorded: Records) -> Mapping[str, times.Time]:

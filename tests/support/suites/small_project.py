@@ -16,6 +16,7 @@ PLUGINS = (
     "suites.recording",
     "suites.selection",
 )
+MARKERS = ("live", "gate", "sample", "further", "nightly", "seeds")
 
 #: Each test notes its runs. ``flaky`` fails at the first one.
 HEAD = """
@@ -43,7 +44,7 @@ class Project:
         self.output = ""
         for folder in ("live", "browser", "systems"):
             (root / "tests" / folder).mkdir(parents=True)
-        (root / "pytest.ini").write_text("[pytest]\nmarkers =\n live\n nightly\n seeds\n")
+        (root / "pytest.ini").write_text("[pytest]\nmarkers =\n " + "\n ".join(MARKERS))
         (root / repetition.FILE).write_text("")
 
     def write(self, file, text):

@@ -18,8 +18,9 @@ def project(tmp_path):
         "def test_quick(): note('quick')\n"
         "def test_slow(): flaky('slow') if os.path.exists('broken') else note('slow')",
     )
-    for name in ("packed", "other"):
-        project.write(f"live/test_{name}.py", f"@pytest.mark.live\ndef test_x(): note('{name}')")
+    for name, marker in (("packed", "sample"), ("other", "gate")):
+        test = f"@pytest.mark.live\n@pytest.mark.{marker}\ndef test_x(): note('{name}')"
+        project.write(f"live/test_{name}.py", test)
     recorded = {
         "tests/test_a.py::test_quick": Time(1, 0),
         "tests/test_a.py::test_slow": Time(500, 0),
@@ -78,5 +79,6 @@ def test_it_has_the_settings_of_the_short_suite_by_default(tmp_path, options, sc
     project.write(
         "test_a.py", "def test_x(pytestconfig): note(pytestconfig.option.hypothesis_seed)"
     )
+    times.write(project.root, {"tests/test_a.py::test_x": Time(1, 0)})
     assert project.outcome("pytest", "-v", "-n=1", *options.split()) == (0, [seed])
     assert scheduler in project.output

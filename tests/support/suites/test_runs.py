@@ -6,7 +6,6 @@ import pytest
 
 from tests.support.suites import repetition, times
 from tests.support.suites.__main__ import parse
-from tests.support.suites.division import SLICES
 from tests.support.suites.small_project import ROOT, Project
 from tests.support.suites.times import Time
 
@@ -19,8 +18,8 @@ def project(tmp_path):
 def test_a_test_without_a_launch_is_never_repeated(project):
     project.write("test_a.py", "def test_x(): flaky('x')\ndef test_y(): pytest.skip('no program')")
     (project.root / repetition.FILE).write_text('"tests/test_a.py" = "no launch"')
-    assert project.suite("short", "--part=model") == (1, ["x"])
-    summary = project.text("test-results/short-model/summary.txt")
+    assert project.suite("long", "--part=model") == (1, ["x"])
+    summary = project.text("test-results/long-model/summary.txt")
     assert "Skipped:\n  tests/test_a.py::test_y: no program\n" in summary
     assert "Failed:\n  tests/test_a.py::test_x\n" in summary
 
@@ -29,11 +28,12 @@ def test_a_test_without_a_launch_is_never_repeated(project):
     ("other", "code"), [("note('y')", 0), ("flaky('y')", 1)], ids=["alone", "with an unlisted one"]
 )
 def test_a_live_test_is_repeated_only_if_it_is_listed(project, other, code):
-    tests = f"pytestmark = pytest.mark.live\ndef test_x(): flaky('x')\ndef test_y(): {other}"
+    marks = "pytestmark = [pytest.mark.live, pytest.mark.gate]"
+    tests = f"{marks}\ndef test_x(): flaky('x')\ndef test_y(): {other}"
     project.write("live/test_packed.py", tests)
     (project.root / repetition.FILE).write_text('"tests/live/test_packed.py::test_x" = "a reason"')
-    assert project.suite("short", "--part=live") == (code, ["x", "y", "x"])
-    summary = project.text("test-results/short-live/summary.txt")
+    assert project.suite("long", "--part=live") == (code, ["x", "y", "x"])
+    summary = project.text("test-results/long-live/summary.txt")
     assert "allows:\n  tests/live/test_packed.py::test_x\n" in summary
 
 
@@ -49,14 +49,14 @@ def test_a_live_test_is_repeated_only_if_it_is_listed(project, other, code):
 )
 def test_a_run_without_a_verdict_on_all_tests_fails(project, tests):
     project.write("test_a.py", tests)
-    assert project.suite("short", "--part=model") == (1, [])
+    assert project.suite("long", "--part=model") == (1, [])
 
 
 def test_a_crash_ends_the_run_and_repeats_nothing(project):
     crash = "def test_x(): note('x'); import os; os._exit(0)"
     project.write("test_a.py", f"def test_w(): note('w')\n{crash}\ndef test_y(): note('y')")
-    assert project.suite("short", "--part=model") == (1, ["w", "x"])
-    assert "further cases have not run" in project.text("test-results/short-model/summary.txt")
+    assert project.suite("long", "--part=model") == (1, ["w", "x"])
+    assert "further cases have not run" in project.text("test-results/long-model/summary.txt")
 
 
 def test_a_shared_fixture_can_fail_a_night_that_ends_among_its_cases(project):
@@ -76,26 +76,27 @@ def test_a_shared_fixture_can_fail_a_night_that_ends_among_its_cases(project):
     assert project.outcome(*night) == (1, ["x"])
 
 
-def test_a_slice_names_the_launches_that_it_leaves_out(project):
-    for name in "ab":
-        project.write(f"live/test_{name}.py", f"@pytest.mark.live\ndef test_x(): note('{name}')")
-    recorded = {
-        "tests/live/test_a.py::test_x": Time(2, 0),
-        "tests/live/test_b.py::test_x": Time(1, 9),
+def test_each_case_is_in_one_suite_and_each_function_runs_by_day(project):
+    project.write(
+        "test_a.py",
+        "@pytest.mark.parametrize('it', ['fastest', 'quick', 'slow', 'new'])\n"
+        "def test_x(it): note(it)\n"
+        "def test_y(): note('only')",
+    )
+    project.write(
+        "live/test_b.py",
+        "pytestmark = pytest.mark.live\n"
+        "@pytest.mark.gate\ndef test_x(): note('gate')\ndef test_y(): note('launch')",
+    )
+    seconds = {"x[fastest]": 0.01, "x[quick]": 0.02, "x[slow]": 1, "y": 500}
+    times.write(project.root, {f"tests/test_a.py::test_{it}": Time(s) for it, s in seconds.items()})
+    ran = {suite: sorted(project.suite(suite)[1]) for suite in ("short", "long", "nightly")}
+    assert ran == {
+        "short": ["fastest"],
+        "long": ["gate", "new", "only", "quick"],
+        "nightly": ["launch", "slow"],
     }
-    times.write(project.root, recorded)
-    assert project.suite("long", "--part=live", "--slice=2") == (0, ["b"])
-    assert "live/test_a.py" in project.text("test-results/long-live/summary.txt")
-    left_out = project.text("test-results/long-live/live/left-out.txt")
-    assert left_out == "tests/live/test_a.py::test_x\n"
-
-
-@pytest.mark.parametrize(("name", "expected"), [("common", ["new"]), ("only-1", ["recorded"])])
-def test_the_common_part_and_a_slice_can_run_alone(project, name, expected):
-    for each in ("new", "recorded"):
-        project.write(f"live/test_{each}.py", f"@pytest.mark.live\ndef test_x(): note('{each}')")
-    times.write(project.root, {"tests/live/test_recorded.py::test_x": Time(2, 0)})
-    assert project.suite("long", "--part=live", f"--slice={name}") == (0, expected)
+    assert "3 of 5 cases, 2 of 2 functions." in project.text("test-results/long/summary.txt")
 
 
 def test_each_night_has_a_new_seed(project):
@@ -147,10 +148,7 @@ def test_failing(): assert False
         "nightly --minutes=0",
         "nightly --minutes=nan",
         "nightly --minutes=soon",
-        "nightly --slice=1",
         "long --minutes=1",
-        f"long --slice={SLICES + 1}",
-        f"long --slice=only-{SLICES + 1}",
     ],
 )
 def test_options_that_cannot_take_effect_are_refused(arguments):

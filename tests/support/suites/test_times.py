@@ -55,25 +55,3 @@ def test_a_renamed_file_keeps_its_times(tmp_path):
     assert found.find("tests/new.py::cheap[1]") == (0, 0)
     assert found.find("tests/new.py::fixture shared") == (9, 0)
     assert found.find("tests/new.py::y") is None
-
-
-@pytest.mark.parametrize(
-    ("case", "expected"),
-    [
-        ("tests/a/t.py::x[3]", (2, 1)),
-        ("tests/a/t.py::z", (4, 2)),
-        ("tests/a/new/t.py::x", (6, 3)),
-        ("tests/new.py::x", (8, 4)),
-    ],
-    ids=["function", "file", "folder", "all"],
-)
-def test_a_new_case_is_estimated_from_its_nearest_neighbours(tmp_path, case, expected):
-    recorded = {
-        "tests/a/t.py::x[1]": Time(1, 2),
-        "tests/a/t.py::x[2]": Time(3, 0),
-        "tests/a/t.py::y": Time(8, 4),
-        "tests/a/t.py::fixture shared": Time(99, 0),
-        "tests/a/u.py::x": Time(12, 6),
-        "tests/b/t.py::x": Time(16, 8),
-    }
-    assert records(tmp_path, recorded).estimate(case) == expected

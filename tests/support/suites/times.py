@@ -5,9 +5,8 @@ from __future__ import annotations
 import json
 import re
 from collections import defaultdict
-from functools import cache, cached_property
-from pathlib import Path, PurePosixPath
-from statistics import fmean
+from functools import cache
+from pathlib import Path
 from typing import NamedTuple
 
 FILE = "tests/times.json"
@@ -79,35 +78,6 @@ class Records:
     def find(self, name: str) -> Time | None:
         """Return the time of a case or of a shared fixture, also if its file has been renamed."""
         return time_of(self._times, name) or time_of(self._moved, name.partition("::")[2])
-
-    def estimate(self, case: str) -> Time:
-        """Return the mean of the recorded cases of the same function, else file, else folder."""
-        for place in _places_of(case):
-            if neighbours := self._by_place.get(place):
-                processor_s = fmean(time.processor_s for time in neighbours)
-                waiting_s = fmean(time.waiting_s for time in neighbours)
-                return Time(processor_s, waiting_s)
-        return Time()
-
-    @cached_property
-    def _by_place(self) -> dict[str, list[Time]]:
-        by_place = defaultdict(list)
-        for name, time in self._times.items():
-            if "::fixture " not in name:
-                for place in _places_of(name):
-                    by_place[place].append(time)
-        return by_place
-
-
-def _places_of(case: str) -> list[str]:
-    """Return the function, the file and the folders of a case, the nearest first."""
-    file = case.partition("::")[0]
-    return [function_of(case), file, *_folders_of(file)]
-
-
-@cache
-def _folders_of(file: str) -> list[str]:
-    return [str(folder) for folder in PurePosixPath(file).parents]
 
 
 def write(root: Path, times: Times) -> None:

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from unittest import mock
 
+from cluster.api.worlds.simulation import Simulation
 from cluster.roles.agent.agent import Agent
 from cluster.roles.vrm.services.watch import ServiceWatch
 from cluster.runtime.quiet import Skip
@@ -27,17 +28,19 @@ from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.power import SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
+from tests.support.placement.power_management import PowerManagement
 
 #: Longest promise. Balancing rehearses all its plans in that time.
 _PROMISE_S = 900.0
 #: Beginnings of the names of calls that change nothing.
 _READING = ("Get", "List", "Watch", "Read", "Describe", "Query", "Wait", "Ping")
-#: Methods by which tests cause and heal faults without the injector.
+#: Methods by which tests cause and heal faults without the injector, or give orders without a call.
 _FAULTS = {
     SimulatedProcess: ("start", "kill", "hang", "wake"),
     SimulatedPowerSupply: ("on", "off", "crash"),
     Wires: ("cut", "mend", "shape"),
     Agent: ("crash_guest", "hang_guest"),
+    PowerManagement: ("put_on_standby",),
 }
 
 
@@ -126,7 +129,7 @@ class _Audit:
         events = vrm.facts._events.all() if vrm is not None else ()
         kinds = sorted({it.kind for it in events if it.time_s > promise.at_s})
         if kinds and all(kind.endswith("-usage") for kind in kinds):
-            return  # the manual says that skipped time has no alarms on loads
+            return  # a skip raises alarms on loads itself
         missed = ", ".join(kinds) or "a change"
         self._result.broken.append(
             f"a skip at {promise.at_s:.1f} s would miss {missed} at {self._world.loop.now_s:.1f} s"
@@ -154,7 +157,7 @@ def _without_totals(watch: ServiceWatch) -> object:
 
 @contextmanager
 def auditing() -> Iterator[AuditResult]:
-    """Audit all worlds that are launched in the block."""
+    """Audit all worlds that are launched in the block. The library skips only if it is asked."""
     result = AuditResult()
     audits: dict[Fabric, _Audit] = {}
 
@@ -173,6 +176,7 @@ def auditing() -> Iterator[AuditResult]:
                 audit.note_fault()
 
     with ExitStack() as patches:
+        patches.enter_context(mock.patch.object(Simulation, "can_skip", False))
         patches.enter_context(_preceded(SimulatedWorld, "launch", begin))
         patches.enter_context(_preceded(Fabric, "add_call", note_call))
         for owner, methods in _FAULTS.items():

@@ -6,7 +6,10 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace
+from operator import attrgetter
 from typing import Any
+
+import pytest
 
 from cluster.files.datacenter.loader import NO_FILE, load
 from cluster.simulated.runs.changes import in_order
@@ -98,7 +101,8 @@ def compare(request: RunRequest, gaps_s: float = EQUAL_S) -> tuple[RunOutcome, l
     short, its = _logged(replace(request, skips_quiet=True))
     assert exact.sound, (exact.violations, exact.failure)
     assert short.sound, (short.violations, short.failure)
-    return short, [*_other_events(events, its), *_other_figures(exact, short, gaps_s)]
+    figures = *_other_figures(exact, short, gaps_s), *_other_totals(exact, short)
+    return short, [*_other_events(events, its), *figures]
 
 
 def _logged(request: RunRequest) -> tuple[RunOutcome, dict[str, list[float]]]:
@@ -108,7 +112,7 @@ def _logged(request: RunRequest) -> tuple[RunOutcome, dict[str, list[float]]]:
     instants = defaultdict(list)
     for entry in entries:
         is_call = "<" in entry.what.partition(" ")[0]  # those that fail are repeated regularly
-        if not is_call and entry.facts.get("kind") != "cluster.cpu-usage":
+        if not is_call:
             names = [entry.facts.get(key) for key in ("kind", "host", "vm", "state", "target")]
             text = re.sub(r"\d+\.\d+", "#", entry.what)
             instants[f"{entry.party}: {text} {[*filter(None, names)]}"].append(entry.time_s)
@@ -128,12 +132,22 @@ def _other_figures(exact: RunOutcome, short: RunOutcome, gaps_s: float) -> Itera
             yield f"{name}: {_shown(own)}, not {_shown(figures)}"
 
 
+def _other_totals(exact: RunOutcome, short: RunOutcome) -> Iterator[str]:
+    for name in ("hosts.utilisation", "hosts.slatah", "hosts.energy_kwh", "ready_s", "ready_share"):
+        for total, own in zip(
+            *(map(attrgetter(name), it.clusters) for it in (exact, short)), strict=True
+        ):
+            if (own or 0.0) != pytest.approx(total or 0.0, rel=0.01, abs=1e-4):
+                yield f"{name}: {own}, not {total}"
+
+
 def _figures(outcome: RunOutcome) -> Iterator[tuple[str, list[float]]]:
-    seen = outcome.availability
-    yield "failovers", [*sorted(seen.failover_s), seen.gave_up]
-    yield "longest gap", [seen.longest_gap_s]
-    yield "lost entries", [seen.read_back.lost, seen.read_back.lost_durable, seen.read_back.unread]
-    yield "requests", [seen.counts.requests, seen.counts.answered, seen.counts.due]
+    if (seen := outcome.availability) is not None:
+        ledgers = seen.read_back
+        yield "failovers", [*sorted(seen.failover_s), seen.gave_up]
+        yield "longest gap", [seen.longest_gap_s]
+        yield "lost entries", [ledgers.lost, ledgers.lost_durable, ledgers.unread]
+        yield "requests", [seen.counts.requests, seen.counts.answered, seen.counts.due]
     yield "time lost by services", [service.lost_s for service in outcome.services]
     for cluster in outcome.clusters:
         vms = sum(cluster.vm_seconds.values()) / outcome.simulated_s

@@ -8,6 +8,7 @@ from typing import Any
 
 import grpc
 
+from cluster.rpc.columns import LARGEST
 from cluster.rpc.convert import host_to_message
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.figures import to_message
@@ -78,7 +79,11 @@ class Puppet(agent_pb2_grpc.AgentServicer):
     async def register(
         self, vms: Mapping[int, VmState] | None = None, *, epochs: Sequence[int] = ()
     ) -> None:
-        """Register with the VRM, with ``vms`` (their states by number) at ``epochs``."""
+        """Register with the VRM, with ``vms`` (their states by number) at ``epochs``.
+
+        Without epochs, no copy is stale.
+        """
+        vms = vms or {}
         entry = registry_pb2.RegisterRequest.Host(
             spec=host_to_message(self.spec), incarnation=self.incarnation
         )
@@ -88,7 +93,7 @@ class Puppet(agent_pb2_grpc.AgentServicer):
                 address=self._endpoint.address,
                 metrics_url=self._endpoint.metrics_url,
                 pid=self._endpoint.pid,
-                vms=rows(vms or {}, epochs),
+                vms=rows(vms, epochs or [LARGEST] * len(vms)),
                 sequence=self.next_sequence(),
             )
         )

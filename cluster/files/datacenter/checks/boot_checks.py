@@ -10,8 +10,6 @@ from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.vm_schema import VmGroup
 from fusion.base.names import some_of
-from fusion.policy.availability.restart_plan import vms_with_ha
-from fusion.programs.data import NotWithProgram
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import NeedMatcher, boot_cycles, format_cycle
 
@@ -36,6 +34,8 @@ def check_boot_keys(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> N
     for plan in with_needs:
         place = f"{plan.place}.boot_needs"
         if plan.group.program is not None:
+            from fusion.programs.data import NotWithProgram
+
             refusal = NotWithProgram.BOOT_NEEDS.about(plan.names[0])
             mistakes.add(place, f"{refusal}; remove it")
         for need in plan.group.boot_needs:
@@ -58,6 +58,8 @@ def _idle_keys(group: VmGroup) -> Iterator[tuple[str, str]]:
 
 def boot_warnings(datacenter: Datacenter) -> Iterator[str]:
     """Yield a warning for each cycle of needs, and for delays that HA ignores."""
+    from fusion.policy.availability.restart_plan import vms_with_ha
+
     vms = [vm.spec for vm in datacenter.vms]
     with_ha = vms_with_ha(datacenter)
     for cycle in boot_cycles(vms, datacenter.manager, with_ha):

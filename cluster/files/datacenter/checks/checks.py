@@ -29,13 +29,13 @@ from cluster.files.datacenter.schema.workload_schema import BurstsLoad, StepLoad
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
 from fusion.hosts.chassis import RESERVED
-from fusion.hosts.compute.spec import thread_speed
 from fusion.hosts.numa.rules import host_violations, numa_violations
-from fusion.hosts.numa.spec import HostNuma, VmNuma
-from fusion.policy.hibernation_plan import plan_violations
+from fusion.settings.hibernation import plan_violations
+from fusion.settings.hot_plug import GuestSystem
+from fusion.settings.numa import HostNuma, VmNuma
+from fusion.settings.scheduler import thread_speed
 from fusion.spec import Bursts, CpuQos, Step
 from fusion.units import format_duration, format_size
-from fusion.vms.hot_plug.spec import GuestSystem
 from fusion.vms.rules import (
     IDENTITY,
     Capacity,

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 
 from cluster.files.datacenter.expansion.fault_tolerance_expansion import pair_settings
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
-from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.errors import InvalidInput
+from fusion.settings.fault_tolerance import pair_violations
 from fusion.spec import Datacenter
 
 

@@ -11,8 +11,8 @@ from cluster.files.datacenter.schema import migration_schema as shape
 from cluster.files.datacenter.schema.mistakes import MOST_NAMES, correction, did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.errors import InvalidInput
+from fusion.hosts.cpu_models import has_all_of
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.policy.cpu_models import has_all_of
 from fusion.units import format_rate
 from fusion.vms.rules import memory_violations
 

@@ -10,9 +10,9 @@ from cluster.files.datacenter.expansion.storage_expansion import lease_and_renew
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
-from fusion.availability.platforms import PLATFORMS, has_setting, needs_quorum
 from fusion.policy.availability.lost_votes import quorum_warning
 from fusion.policy.availability.quorum import least_hosts
+from fusion.settings.platforms import PLATFORMS, has_setting, needs_quorum
 from fusion.spec import Datacenter, Quorum
 from fusion.units import format_duration
 

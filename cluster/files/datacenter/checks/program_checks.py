@@ -13,7 +13,7 @@ from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.programs.data import NotWithProgram, format_invalid_guest_name
-from fusion.programs.spec import MOST_VMS
+from fusion.settings.programs import MOST_VMS
 from fusion.units import format_duration
 
 

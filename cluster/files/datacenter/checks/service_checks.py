@@ -17,7 +17,7 @@ from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.service_schema import Group
 from cluster.files.datacenter.schema.traffic_schema import Traffic
-from fusion.availability.services.spec import in_order
+from fusion.settings.services import in_order
 
 #: Groups that are probably meant if their key stands beside that of another.
 _EXAMPLES = {
@@ -50,7 +50,7 @@ def check_services(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
                 checks.check(group, f"{place}.{key}[{row}]")
     if len(mistakes.sentences) == before and len(vms) == len(file.vms):
         try:
-            in_order(services(file.services, VmPlans()))  # their VMs have no part in a circle
+            in_order(services(file, VmPlans()))  # their VMs have no part in a circle
         except ValueError as circle:
             mistakes.add(
                 "services", f"{circle} is a circular dependency; a service can't depend on itself"

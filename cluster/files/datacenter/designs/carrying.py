@@ -17,7 +17,7 @@ from cluster.files.datacenter.designs.switches import fit_uplinks
 from cluster.files.datacenter.designs.trees import Tree, entries, names_of, put
 from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.datacenter.schema.values import listed
-from fusion.availability.platforms import PLATFORMS, has_setting
+from fusion.settings.platforms import PLATFORMS, has_setting
 
 #: Keys of ``unknown`` that name datastores of any kind.
 _UNKNOWN_OF_DATASTORES = ("capacity", "datastore", "shared_datastores")

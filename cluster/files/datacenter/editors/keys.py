@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import cache
 from typing import Any, NamedTuple, get_args
 
 import yaml
@@ -12,6 +13,9 @@ from cluster.files.datacenter.editors.quantities import QUANTITIES, Quantity
 from cluster.files.datacenter.schema.descriptions import descriptions_of
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Parsed
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.unknown_keys import entries_of
+from fusion.settings.platforms import DEFAULT_PLATFORM, NO_PLATFORM, PLATFORMS, defaults_of
 
 REQUIRED = "required"
 #: Default of a key whose value is a mapping, which is as if it were written empty.
@@ -41,7 +45,27 @@ def keys_of(entry: type[Entry]) -> Iterator[Key]:
     for name in entry.key_names():
         description, _, default = docstrings[name].partition(" Default: ")
         default = default.removesuffix(".") or _default(entry, name)
+        if path := _platform_keys().get((entry, name)):
+            default = _by_platform(path, default)
         yield Key(name, entry.type_of(name), description, default)
+
+
+@cache
+def _platform_keys() -> dict[tuple[type[Entry], str], str]:
+    """Return the paths for which any platform has a default, by the entry and the name of each."""
+    entries = {".".join(place).replace("[]", ""): it for place, it in entries_of(DatacenterFile)}
+    paths = (path for platform in PLATFORMS.values() for path in platform.defaults)
+    return {(entries[path.rpartition(".")[0]], path.rpartition(".")[2]): path for path in paths}
+
+
+def _by_platform(path: str, of_schema: str) -> str:
+    """Return the default of a file without ``platform``, then those of platforms that differ."""
+    platforms: dict[str, list[str]] = {}
+    for name in dict.fromkeys((DEFAULT_PLATFORM, *PLATFORMS, NO_PLATFORM)):
+        default = defaults_of(name).get(path)
+        platforms.setdefault(f"`{default}`" if default else of_schema, []).append(f"`{name}`")
+    usual, *others = platforms
+    return "; ".join([usual, *(f"{it} on platform {' or '.join(platforms[it])}" for it in others)])
 
 
 def _default(entry: type[Entry], name: str) -> str:

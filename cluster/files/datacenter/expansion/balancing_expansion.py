@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.files.datacenter.schema import balancing_schema as shape
-from fusion.policy.balancing import settings
+from fusion.settings import balancing as settings
 
 
 def balancing(entry: shape.Balancing) -> settings.BalancingSettings:

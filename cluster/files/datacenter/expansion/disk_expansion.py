@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from cluster.files.datacenter.schema import disk_schema as shape
-from fusion.storage.load_spec import DiskLoad, DiskRate, VolumeQos
+from fusion.settings.disk_loads import DiskLoad, DiskRate, VolumeQos
 
 
 def disk_load(entry: shape.DiskLoad | None) -> DiskLoad | None:

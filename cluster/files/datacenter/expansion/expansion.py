@@ -19,7 +19,13 @@ from cluster.files.datacenter.expansion.balancing_expansion import balancing, po
 from cluster.files.datacenter.expansion.disk_expansion import disk_load
 from cluster.files.datacenter.expansion.fault_tolerance_expansion import pair_settings
 from cluster.files.datacenter.expansion.hibernation_expansion import hibernation_plan
-from cluster.files.datacenter.expansion.migration_expansion import file_profile, memory, migration
+from cluster.files.datacenter.expansion.migration_expansion import (
+    file_profile,
+    link_bps,
+    migration,
+    migration_bps,
+    used_memory,
+)
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan, group_names
 from cluster.files.datacenter.expansion.platform_expansion import guest_fault_response
 from cluster.files.datacenter.expansion.storage_expansion import (
@@ -37,20 +43,23 @@ from cluster.files.datacenter.schema import schema, vm_schema, workload_schema
 from cluster.files.datacenter.schema.memory_schema import MemoryOvercommit
 from cluster.files.datacenter.schema.processor_schema import scheduler
 from fusion import spec
-from fusion.availability.alarm_rules.receivers import AlarmReceivers
 from fusion.availability.services.clients import measuring_clients, with_service_clients
-from fusion.availability.services.spec import ServiceSpec
 from fusion.hosts.compute.power_classes import assumed_watts
-from fusion.hosts.devices.cards import VnicKind
-from fusion.hosts.gpus.spec import HostGpus
-from fusion.hosts.numa.spec import HostNuma, VmNuma
-from fusion.networks.traffic.specification import Traffic
+from fusion.settings.alarm_receivers import AlarmReceivers
+from fusion.settings.gpus import HostGpus
+from fusion.settings.guest_defaults import guest_defaults
+from fusion.settings.hot_plug import GuestSystem
+from fusion.settings.numa import HostNuma, VmNuma
+from fusion.settings.platforms import ARRAY_BOOT_KEY, default_s
+from fusion.settings.services import ServiceSpec
+from fusion.settings.traffic import Traffic
+from fusion.settings.vnics import VnicKind
 from fusion.storage.used_data import first_volumes, with_data_in_volumes
-from fusion.vms.hot_plug.spec import GuestSystem
 from fusion.vms.properties import PLAIN
 
 if TYPE_CHECKING:
     from cluster.files.datacenter.schema.fault_schema import Faults
+    from fusion.availability.guest_clusters.spec import GuestClusterSpec
     from fusion.chaos.faults.plan import FaultPlan
     from fusion.networks.switching.config import NetworkConfig
 
@@ -58,12 +67,13 @@ if TYPE_CHECKING:
 def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans) -> spec.Datacenter:
     """Return the datacenter that ``file`` describes."""
     lease_s, renewal_s = lease_and_renewal_s(file)
-    services = _services(file, vms)
+    guest_clusters = _guest_clusters(file, vms)
+    services = _services(file, vms, guest_clusters)
     planned = tuple(vm for plan in vms for vm in vms_of(plan, file))
     datacenter = spec.Datacenter(
         name=file.datacenter,
         clusters=tuple(cluster_of(cluster) for cluster in file.clusters),
-        hosts=tuple(host for plan in hosts for host in hosts_of(plan, file.clusters)),
+        hosts=tuple(host for plan in hosts for host in hosts_of(plan, file)),
         vms=planned,
         seed=file.seed,
         speed=file.speed,
@@ -78,7 +88,7 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
         detector=spec.DetectorSpec(
             kind=spec.DetectorKind(file.heartbeat.detector), phi=file.heartbeat.phi
         ),
-        arrays=arrays(file.storage, hosts),
+        arrays=arrays(file.storage, hosts, default_s(file.platform, ARRAY_BOOT_KEY)),
         lease_s=lease_s,
         renewal_s=renewal_s,
         move_bytes_s=file.storage.move_rate or 0.0,
@@ -98,14 +108,15 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
         standby_vrm=file.vrm.standby,
         platform=file.platform,
         manager=manager_of(file),
-        on_guest_fault=guest_fault_response(file),
+        on_guest_fault=guest_fault_response(file.platform),
+        guest_defaults=guest_defaults(file.platform),
         memory_profiles=tuple(file_profile(file, name) for name in file.memory_profiles),
         unknowns=unknowns_of(file, hosts, vms),
     )
-    if file.guest_clusters:
+    if guest_clusters:
         from cluster.files.datacenter.expansion.guest_cluster_expansion import add_guest_clusters
 
-        datacenter = add_guest_clusters(datacenter, file, vms)
+        datacenter = add_guest_clusters(datacenter, file, guest_clusters)
     if datacenter.pools:
         # A pool is a datastore on the disks of hosts. It can block one volume while the guest runs
         # on, which a client that writes elsewhere would miss. So the clients are kept, and services
@@ -174,12 +185,22 @@ def _traffic(file: schema.DatacenterFile, vms: VmPlans) -> Traffic:
     return traffic(file.traffic, vms)
 
 
-def _services(file: schema.DatacenterFile, vms: VmPlans) -> tuple[ServiceSpec, ...]:
+def _guest_clusters(file: schema.DatacenterFile, vms: VmPlans) -> list[GuestClusterSpec]:
+    if not file.guest_clusters:
+        return []
+    from cluster.files.datacenter.expansion.guest_cluster_expansion import guest_cluster
+
+    return [guest_cluster(entry, file, vms) for entry in file.guest_clusters]
+
+
+def _services(
+    file: schema.DatacenterFile, vms: VmPlans, guest_clusters: Sequence[GuestClusterSpec]
+) -> tuple[ServiceSpec, ...]:
     if not file.services:
         return ()
     from cluster.files.datacenter.expansion.service_expansion import services
 
-    return services(file.services, vms, [probe.name for probe in file.probes])
+    return services(file, vms, guest_clusters)
 
 
 def notes_of(vms: VmPlans) -> tuple[str, ...]:
@@ -242,18 +263,17 @@ def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
     )
 
 
-def hosts_of(plan: HostPlan, clusters: Sequence[schema.Cluster]) -> Iterator[spec.HostSpec]:
+def hosts_of(plan: HostPlan, file: schema.DatacenterFile) -> Iterator[spec.HostSpec]:
     """Yield the hosts of a group."""
     group = plan.group
-    cluster = next(each for each in clusters if each.name == plan.cluster)
+    cluster = next(each for each in file.clusters if each.name == plan.cluster)
     # Unlike the ratio of a cluster, that of a host always applies. So it is 1 without the key.
     overcommit = cluster.memory_overcommit or MemoryOvercommit(ratio=1.0)
     usable_share = cluster.limits.memory / 100
     dom0 = spec.Dom0(vcpus=group.dom0.vcpus, memory_bytes=group.dom0.memory)
     gpus = group.gpus
-    nics = tuple(
-        spec.Nic(name=nic.name, link_bps=nic.link, planes=tuple(nic.planes)) for nic in group.nics
-    )
+    nics = tuple(spec.Nic(nic.name, link_bps(nic, group), tuple(nic.planes)) for nic in group.nics)
+    network_bps = migration_bps(group, has_switch=file.has_switch)
     curves = group.power
     if isinstance(curves, str):
         curves = (assumed_watts(curves, group.sockets * group.cores, group.memory),)
@@ -270,7 +290,7 @@ def hosts_of(plan: HostPlan, clusters: Sequence[schema.Cluster]) -> Iterator[spe
             nics=nics,
             cpu_generation=group.cpu_generation,
             power_watts=curves[index % len(curves)] if curves else (),
-            migration_bps=group.migration_network,
+            migration_bps=network_bps,
             networks=tuple(group.networks or ()),
             boot_s=group.boot,
             start=group.start,
@@ -296,7 +316,7 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
         host: volumes(group.volumes, file.storage, host) for host in dict.fromkeys(disk_hosts)
     }
     loads = workloads_of(plan)
-    memories = {size.memory: memory(file, group, size.memory) for _, size in plan.sizes}
+    memories = {size.memory: used_memory(file, group, size.memory) for _, size in plan.sizes}
     cluster = next(each for each in file.clusters if each.name == plan.cluster)
     cards = _vnics(group)
     groups = plan.group_names or group_names(plan.names, plan.created_s)

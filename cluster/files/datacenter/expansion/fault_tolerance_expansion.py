@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.files.datacenter.schema.fault_tolerance_schema import FaultTolerance
-from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.settings.fault_tolerance import PairSettings
 
 
 def pair_settings(entry: FaultTolerance | None) -> PairSettings | None:

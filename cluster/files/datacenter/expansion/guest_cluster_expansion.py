@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import replace
 
 from cluster.files.datacenter.expansion import service_expansion
@@ -14,9 +15,11 @@ from fusion.availability.guest_clusters.spec import GuestClusterSpec, Mode, with
 from fusion.spec import ClientSpec, Datacenter, VolumeSpec
 
 
-def add_guest_clusters(datacenter: Datacenter, file: DatacenterFile, vms: VmPlans) -> Datacenter:
+def add_guest_clusters(
+    datacenter: Datacenter, file: DatacenterFile, added: Sequence[GuestClusterSpec]
+) -> Datacenter:
     """Return ``datacenter`` with the guest clusters of ``file``, and with their clients."""
-    found = {entry.name: _guest_cluster(entry, file, vms) for entry in file.guest_clusters}
+    found = {each.name: each for each in added}
     clients = (
         ClientSpec(
             name=f"{entry.name}-{entry.guest_cluster}",
@@ -33,7 +36,7 @@ def add_guest_clusters(datacenter: Datacenter, file: DatacenterFile, vms: VmPlan
         if entry.guest_cluster is not None
     )
     datacenter = replace(datacenter, clients=(*datacenter.clients, *clients))
-    return with_guest_clusters(datacenter, list(found.values()))
+    return with_guest_clusters(datacenter, added)
 
 
 def members(text: str, vms: VmPlans) -> list[str]:
@@ -51,7 +54,7 @@ def _numbered(pattern: str, vms: VmPlans) -> list[str]:
     return [name for name in vms.matching([pattern.replace("{}", "*")]) if exact.fullmatch(name)]
 
 
-def _guest_cluster(entry: GuestCluster, file: DatacenterFile, vms: VmPlans) -> GuestClusterSpec:
+def guest_cluster(entry: GuestCluster, file: DatacenterFile, vms: VmPlans) -> GuestClusterSpec:
     arrays = array_of(file.storage)
     datastore = entry.volume.datastore or next(iter(arrays))
     size_bytes, thin = entry.volume.size, entry.volume.thin

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.files.datacenter.schema.hibernation_schema import Hibernation
-from fusion.policy.hibernation_plan import HibernationPlan, WakeOnRequest
+from fusion.settings.hibernation import HibernationPlan, WakeOnRequest
 
 
 def hibernation_plan(entry: Hibernation) -> HibernationPlan:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import math
+
 from cluster.files.datacenter.schema import migration_schema as shape
 from cluster.files.datacenter.schema import schema, vm_schema
+from cluster.files.datacenter.schema.host_schema import DEFAULT_MIGRATION_BPS, HostGroup, Nic
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.hosts.memory.spec import FileProfile, GuestMemory, Mix, WriteSet
-from fusion.migration.settings import (
+from fusion.settings.guest_defaults import guest_defaults
+from fusion.settings.guest_memory import FileProfile, GuestMemory, Mix, WriteSet
+from fusion.settings.migration import (
     AdaptiveRate,
     Compression,
     MigrationSettings,
@@ -23,6 +27,35 @@ def memory(file: schema.DatacenterFile, group: vm_schema.VmGroup, memory_bytes: 
     profile = file_profile(file, name) if name in file.memory_profiles else PROFILES[name]
     found = profile.of(memory_bytes)
     return found if used is None else found.using(used.of(memory_bytes), memory_bytes)
+
+
+def used_memory(
+    file: schema.DatacenterFile, group: vm_schema.VmGroup, memory_bytes: int
+) -> GuestMemory:
+    """Return ``memory`` with the platform's default for its used part."""
+    return guest_defaults(file.platform).with_use(
+        memory(file, group, memory_bytes), memory_bytes, has_profile="memory_profile" in group.given
+    )
+
+
+def link_bps(nic: Nic, group: HostGroup) -> float:
+    """Return the speed of a NIC. Unless it is stated, it suffices for ``migration_network``."""
+    if "link" in nic.given or not nic.carries_migrations or group.migration_network == math.inf:
+        return nic.link
+    return max(nic.link, group.migration_network or 0.0)
+
+
+def migration_bps(group: HostGroup, *, has_switch: bool) -> float:
+    """Return the bandwidth that the migrations of a host in ``group`` share.
+
+    They use the first NIC that carries them. A switch can move them to another, and limits them to
+    the one in use.
+    """
+    nics = [nic for nic in group.nics if nic.carries_migrations]
+    if not nics or not (has_switch or "link" in nics[0].given):
+        return group.migration_network or DEFAULT_MIGRATION_BPS
+    links_bps = [link_bps(nic, group) for nic in nics]
+    return min(group.migration_network or math.inf, max(links_bps) if has_switch else links_bps[0])
 
 
 def file_profile(file: schema.DatacenterFile, name: str) -> FileProfile:
@@ -60,6 +93,6 @@ def migration(entry: shape.Migration) -> MigrationSettings:
         rate=None if rate is None else AdaptiveRate(rate.floor, rate.step, rate.ceiling),
         per_host=entry.per_host,
         per_cluster=entry.per_cluster or 0,
-        stream_bps=entry.stream or 0.0,
+        stream_bps=0.0 if entry.stream in (None, math.inf) else entry.stream,
         overhead_s=entry.overhead,
     )

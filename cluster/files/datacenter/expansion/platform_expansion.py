@@ -1,6 +1,6 @@
 """Defaults of a file's platform, for the keys that the file leaves out.
 
-A datacenter file may name a real platform, such as ``platform: vsphere``. A platform is a table of
+A datacenter file emulates a real platform, such as ``platform: vsphere``. A platform is a table of
 defaults by *path*. Where a path leads through a list, it stands for each entry of the list:
 
     path and default      file as written                    file with the platform
@@ -16,7 +16,7 @@ only the file as written shows what the user has chosen, and ``written_keys`` re
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
@@ -28,28 +28,41 @@ from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
 from cluster.files.datacenter.schema.storage_schema import Storage
 from cluster.files.datacenter.schema.vm_schema import VmGroup
 from fusion.availability.assumed_values import ASKED_KEYS
-from fusion.availability.platforms import PLATFORMS, Default
-from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.availability.written_keys import takeover_key
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.platforms import (
+    ARRAY_BOOT_KEY,
+    MEMORY_USED_KEY,
+    PLATFORMS,
+    TAKEOVER_KEY,
+    Default,
+    default_of,
+    defaults_of,
+)
+
+#: Keys whose defaults mean something else than the same value in a file. Expansions apply these.
+_NOT_FILLED_IN = (ARRAY_BOOT_KEY, MEMORY_USED_KEY, TAKEOVER_KEY)
 
 
 def with_platform(file: DatacenterFile) -> DatacenterFile:
     """Return ``file`` with the defaults of its platform; written keys win."""
-    defaults = _platform_defaults(file)
+    defaults = defaults_of(file.platform)
     if not defaults:
         return file
     filled = file
     for path, default in defaults.items():
-        filled = _with_default(filled, path.split("."), default.value)
+        if path not in _NOT_FILLED_IN:
+            filled = _with_default(filled, path.split("."), default)
     return filled.changed(
         storage=_fitted_storage(filled, written=file),
         heartbeat=_fitted_heartbeat(filled, written=file),
     )
 
 
-def guest_fault_response(file: DatacenterFile) -> GuestFaultResponse:
+def guest_fault_response(platform: str) -> GuestFaultResponse:
     """Return the response to a failed guest for VMs that are created later, and name none."""
-    default = _platform_defaults(file).get("vms.on_guest_fault")
-    return GuestFaultResponse(VmGroup.on_guest_fault if default is None else str(default.value))
+    response = default_of(platform, "vms.on_guest_fault", VmGroup.on_guest_fault)
+    return GuestFaultResponse(response)
 
 
 def written_keys(
@@ -73,8 +86,8 @@ def written_keys(
         "services": [(each, [each.name]) for each in file.services],
     }
     platform_paths = (path for platform in PLATFORMS.values() for path in platform.defaults)
-    keys: list[str] = []
-    for path in dict.fromkeys((*platform_paths, *ASKED_KEYS)):
+    keys = list(_written_takeovers(file))
+    for path in (it for it in dict.fromkeys((*platform_paths, *ASKED_KEYS)) if it != TAKEOVER_KEY):
         list_path = next((each for each in lists if path.startswith(f"{each}.")), None)
         if list_path is not None:
             path_in_entry = path.removeprefix(f"{list_path}.")
@@ -86,6 +99,13 @@ def written_keys(
     return tuple(keys)
 
 
+def _written_takeovers(file: DatacenterFile) -> Iterator[str]:
+    for service in file.services:
+        for row, group in enumerate((*service.needs, *service.wants)):
+            if group.takeover is not None:
+                yield takeover_key(service.name, row)
+
+
 def _is_written(entry: Any, path: str) -> bool:
     """Return whether ``entry`` has all keys along ``path``, which leads through no list."""
     key, _, rest = path.partition(".")
@@ -94,12 +114,7 @@ def _is_written(entry: Any, path: str) -> bool:
     return not rest or _is_written(getattr(entry, key), rest)
 
 
-def _platform_defaults(file: DatacenterFile) -> Mapping[str, Default]:
-    """Return the defaults by path; none if the file names no platform."""
-    return PLATFORMS[file.platform].defaults if file.platform in PLATFORMS else {}
-
-
-def _with_default(entry: Any, path: Sequence[str], default: object) -> Any:
+def _with_default(entry: Any, path: Sequence[str], default: Default) -> Any:
     """Return an entry, or a list of entries, with ``default`` wherever ``path`` is not given."""
     if entry is None:  # the file has switched these settings off
         return None
@@ -108,10 +123,10 @@ def _with_default(entry: Any, path: Sequence[str], default: object) -> Any:
     key, *rest = path
     if rest:
         return entry.changed(**{key: _with_default(getattr(entry, key), rest, default)})
-    if key in entry.given:
+    if key in entry.given or default.unless in entry.given:
         return entry
     parse = entry.reader(key)  # a default is in the form of a file, such as "5m"
-    return entry.changed(**{key: parse(default)})
+    return entry.changed(**{key: parse(default.value)})
 
 
 def _fitted_heartbeat(filled: DatacenterFile, written: DatacenterFile) -> Heartbeat:

@@ -9,9 +9,9 @@ from cluster.files.datacenter.expansion.plan import VmPlan
 from cluster.files.datacenter.reading.origins import Origins
 from cluster.files.datacenter.schema.program_schema import Probe, Program, Ready
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.availability.services.probed import probed
 from fusion.programs import words
-from fusion.programs.measured import probed
-from fusion.programs.spec import Contact, ProbeSpec, Programs, ProgramSpec, Restart
+from fusion.settings.programs import Contact, ProbeSpec, Programs, ProgramSpec, Restart
 from fusion.spec import Datacenter
 
 

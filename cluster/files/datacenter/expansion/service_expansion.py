@@ -3,25 +3,36 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
-from cluster.files.datacenter.schema.service_schema import Group, Service
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.service_schema import Group
+from fusion.availability.assumed_values import usual_takeover_s
+from fusion.availability.guest_clusters.spec import GuestClusterSpec
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 
 
 def services(
-    entries: Sequence[Service], vms: VmPlans, probes: Sequence[str] = ()
+    file: DatacenterFile, vms: VmPlans, guest_clusters: Sequence[GuestClusterSpec] = ()
 ) -> tuple[ServiceSpec, ...]:
-    """Return the services of a file with these ``probes``."""
+    """Return the services of ``file``. Groups without a takeover get their default."""
+    probes = [probe.name for probe in file.probes]
+
+    def expanded(entry: Group) -> ServiceGroup:
+        group = _group(entry, vms, probes)
+        usual_s = usual_takeover_s(group, file.platform, guest_clusters)
+        return replace(group, takeover_s=usual_s if entry.takeover is None else entry.takeover)
+
     return tuple(
         ServiceSpec(
             entry.name,
-            tuple(_group(group, vms, probes) for group in entry.needs),
-            tuple(_group(group, vms, probes) for group in entry.wants),
+            tuple(map(expanded, entry.needs)),
+            tuple(map(expanded, entry.wants)),
             entry.objective,
         )
-        for entry in entries
+        for entry in file.services
     )
 
 
@@ -48,6 +59,4 @@ def _group(group: Group, vms: VmPlans, probes: Sequence[str]) -> ServiceGroup:
         return ServiceGroup(kind, text, service=text)
     ours = (*members(text, vms), *probe_members(text, vms, probes))
     least = {GroupKind.ALL: len(ours), GroupKind.MAJORITY: len(ours) // 2 + 1}.get(kind, 1)
-    return ServiceGroup(
-        kind, text, ours, group.at_least or least, group.takeover or 0.0, group.over
-    )
+    return ServiceGroup(kind, text, ours, group.at_least or least, over=group.over)

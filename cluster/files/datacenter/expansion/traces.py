@@ -12,6 +12,7 @@ import numpy as np
 from cluster.files.datacenter.expansion.trace_group import GroupTraces, from_set
 from cluster.files.datacenter.reading.text import read_text
 from cluster.files.datacenter.schema.workload_schema import TracesLoad
+from cluster.files.text_encoding import WrongEncoding, codec_name
 from cluster.files.traces.formats import Format, is_planetlab, read, recognised, trace_files
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.whole_percents import read_whole_percents
@@ -39,7 +40,7 @@ class TraceFinder:
     def __init__(self, places: Sequence[Path], held: Mapping[str, Trace] | None = None) -> None:
         self._held = {} if held is None else held
         self._places = tuple(dict.fromkeys(places))
-        self._read: dict[Path, Trace] = {}
+        self._read: dict[tuple[Path, str | None], Trace] = {}
         self._groups: dict[object, GroupTraces] = {}
 
     def trace(self, written: str, interval_s: float) -> Trace:
@@ -65,17 +66,20 @@ class TraceFinder:
         return self._groups[keys, count]
 
     def _group(self, load: TracesLoad, count: int | None) -> GroupTraces:
+        encoding = load.encoding and codec_name(load.encoding, "encoding")
         path = self._find(load.folder, _way_out(load.folder, count))
         try:
             written = Format(load.format) if load.format else None
             traces = []
             if written in {None, Format.PLANETLAB}:  # no other format has such files
                 traces = self._whole_percents(path, load, count)
-            form = Format.PLANETLAB if traces else written or recognised(path)
+            form = Format.PLANETLAB if traces else written or recognised(path, encoding)
             if form is Format.PLANETLAB:
-                traces = traces or self.folder(load.folder, load.interval, count)
+                traces = traces or self.folder(load.folder, load.interval, count, encoding)
                 return GroupTraces([_part_of(trace, load) for trace in traces])
-            found = read(path, load.folder, form, _selection(load, count))
+            found = read(path, load.folder, form, _selection(load, count), encoding=encoding)
+        except WrongEncoding as error:
+            raise InvalidInput(f"{error}, or set the workload's encoding key") from None
         except OSError as error:
             raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
         if not found.vms:
@@ -98,7 +102,9 @@ class TraceFinder:
             for name, percents in zip(found.names, found.traces(), strict=True)
         ]
 
-    def folder(self, written: str, interval_s: float, count: int | None) -> list[Trace]:
+    def folder(
+        self, written: str, interval_s: float, count: int | None, encoding: str | None
+    ) -> list[Trace]:
         """Return the traces of the first ``count`` files of a folder, sorted by name.
 
         Raises ``InvalidInput`` if there is no such folder, or if it has fewer files. Invalid files
@@ -125,7 +131,9 @@ class TraceFinder:
         for file in files[:count]:
             source = f"{written.rstrip('/')}/{file.name}"
             try:
-                traces.append(self._trace(file, source, interval_s))
+                traces.append(self._trace(file, source, interval_s, encoding))
+            except WrongEncoding:  # one key fixes all files
+                raise
             except InvalidInput as error:
                 mistakes.append(str(error))
             if len(mistakes) == MAX_MISTAKES_PER_FOLDER:
@@ -145,16 +153,16 @@ class TraceFinder:
         hint = backslash_hint(written) or usual
         raise InvalidInput(f"{written!r} was not found in {searched}{hint}")
 
-    def _trace(self, path: Path, source: str, interval_s: float) -> Trace:
-        found = self._read.get(path)
+    def _trace(
+        self, path: Path, source: str, interval_s: float, encoding: str | None = None
+    ) -> Trace:
+        found = self._read.get((path, encoding))
         if found is None:
             try:
-                text = read_text(path, MAX_TRACE_BYTES)
+                text = read_text(path, MAX_TRACE_BYTES, encoding, source)
             except OSError as error:
                 raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
-            except InvalidInput as error:
-                raise InvalidInput(f"{source} {error}") from None
-            found = self._read[path] = _trace_of(parse_trace(text, source))
+            found = self._read[path, encoding] = _trace_of(parse_trace(text, source))
         return Trace(found.percents, interval_s, source, found.exact)
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.traffic_schema import Traffic as Entry
-from fusion.networks.traffic.specification import RequestSpec, Traffic, TransferSpec, pairs
+from fusion.settings.traffic import RequestSpec, Traffic, TransferSpec, pairs
 
 #: Keys of each kind of traffic, with the fields of its specification.
 REQUEST_KEYS = {

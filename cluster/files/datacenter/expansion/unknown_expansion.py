@@ -9,7 +9,7 @@ from cluster.files.datacenter.expansion.storage_expansion import counted_volumes
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.unknown_schema import Unknowns
 from fusion.base.names import some_of
-from fusion.unknowns.spec import Unknown, UnknownKind
+from fusion.settings.unknowns import Unknown, UnknownKind
 
 #: Keys whose names are those of parts of the file.
 _NOUNS = {

@@ -133,7 +133,7 @@ class Move:
                 raise _Unfit(unfit) from None
             return Moved(self._unchecked(content), None, list(draft.dropped), error.mistakes[0])
         if self._there.file.has_programs:
-            why = "its programs are files stored next to the original datacenter file"
+            why = "its programs are left out, because they may contain secrets"
             return Moved(datacenter, None, list(draft.dropped), why)
         tree = draft.new.tree
         put_used(tree, checked.file.storage)
@@ -213,8 +213,11 @@ class Move:
         tree = draft.new.finished()
         vms = [name for flat in (draft.new, draft.old) for it in flat.vms for name in it.names]
         join_trees(tree, draft.old.finished(), vms, draft.dropped)
-        tree["datacenter"] = self._there.file.datacenter
+        tree |= {"datacenter": self._there.file.datacenter, "platform": self._there.file.platform}
         _put_full_paths(tree, self._there)
+        for key in ("alarms", "client_environment"):
+            if tree.pop(key, None):
+                draft.dropped.add(key, [], "it may contain secrets, so reports leave it out")
         content = FileContent(Source(FILE_NAME, "", None), keys=tree)
         content.traces.update(draft.traces)
         content.data = data

@@ -8,7 +8,7 @@ from typing import Annotated, Literal
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import After, Before
 from cluster.files.datacenter.schema.values import listed, lower
-from fusion.availability.alarm_rules.receivers import syslog_address, web_address
+from fusion.settings.alarm_receivers import syslog_address, web_address
 
 
 def _accepted_by(parse: Callable[[str], object]) -> After:

@@ -13,7 +13,7 @@ from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
 from cluster.files.datacenter.schema.values import Duration, Reference, Whole, listed, number
 from cluster.files.datacenter.schema.written import DateText
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import (
+from fusion.settings.balancing import (
     HOURS,
     USUAL_LEVEL,
     BalancingSettings,

@@ -9,7 +9,7 @@ from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
 from cluster.files.datacenter.schema.readers import Before, Limits, one_of
 from cluster.files.datacenter.schema.values import ByteRate, Number, Proportion
 from fusion.errors import InvalidInput
-from fusion.storage.load_spec import BOOT_READ_SHARE, DISK_PROFILES, VolumeQos
+from fusion.settings.disk_loads import BOOT_READ_SHARE, DISK_PROFILES, VolumeQos
 
 #: Least limits that FusionCompute accepts.
 LEAST_IOPS, LEAST_BYTES_S = 16, 8_000

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.values import Duration, switch
-from fusion.availability.fault_tolerance.settings import PairSettings
+from fusion.settings.fault_tolerance import PairSettings
 
 _DEFAULT = PairSettings()
 

@@ -8,7 +8,7 @@ from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.service_schema import Names
 from cluster.files.datacenter.schema.storage_schema import DEFAULT_VOLUME_BYTES
 from cluster.files.datacenter.schema.values import Duration, Name, VolumeSize
-from fusion.availability.guest_clusters.spec import DEFAULT_TAKEOVER_S
+from fusion.availability.guest_clusters.spec import DEMO_TAKEOVER_S
 
 
 class SharedVolume(Entry):
@@ -30,5 +30,5 @@ class GuestCluster(Entry):
     mode: Literal["failover", "together"] = "failover"
     """With `failover`, one member is active and the others stand by. With `together`, all members
     write."""
-    takeover: Duration = DEFAULT_TAKEOVER_S
+    takeover: Duration = DEMO_TAKEOVER_S
     """Time a member's heartbeat can be overdue before the others act. Must be at least 1s."""

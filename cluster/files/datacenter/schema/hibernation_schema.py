@@ -13,7 +13,7 @@ from cluster.files.datacenter.schema.values import (
     listed,
 )
 from fusion.errors import InvalidInput
-from fusion.policy.hibernation_plan import NO_PLAN, parse_times
+from fusion.settings.hibernation import NO_PLAN, parse_times
 
 
 def _times(value: object) -> tuple[int, ...]:

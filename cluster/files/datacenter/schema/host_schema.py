@@ -94,6 +94,10 @@ class Nic(Entry):
     """Traffic the NIC carries besides VM traffic. It shares the NIC's bandwidth and is affected by
     its failures."""
 
+    @property
+    def carries_migrations(self) -> bool:
+        return "migration" in self.planes
+
 
 class Dom0(Entry):
     vcpus: Annotated[Whole, Limits(0, 1024)] = spec.Dom0().vcpus
@@ -140,8 +144,9 @@ class HostGroup(Entry):
     """Power consumption in watts at 0, 10, ..., 100 % load: a list of 11 numbers, or several lists
     that are assigned to the group's hosts in turn. For an estimate, specify a CPU generation such
     as `icelake` instead. Default: unknown."""
-    migration_network: migration_schema.MigrationNetwork = DEFAULT_MIGRATION_BPS
-    """Bandwidth in each direction, shared by all of a host's migrations."""
+    migration_network: migration_schema.RateLimit | None = None
+    """Bandwidth in each direction, shared by all of a host's migrations. Default: the speed of the
+    NIC that carries the `migration` plane, or else 10Gbit/s."""
     networks: Annotated[list[Name], Limits(1)] | None = None
     """Names of the networks that the host is attached to. Default: all."""
     boot: DurationOrZero = 0.0

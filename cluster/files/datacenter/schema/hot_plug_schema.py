@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 from cluster.files.datacenter.schema.readers import Before, Parsed
 from cluster.files.datacenter.schema.values import lower
 from fusion.errors import InvalidInput
-from fusion.vms.hot_plug.spec import ScaleBounds, parse_bounds
+from fusion.settings.hot_plug import ScaleBounds, parse_bounds
 
 
 def _bounds(value: object) -> ScaleBounds | None:

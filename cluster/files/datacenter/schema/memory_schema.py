@@ -60,8 +60,8 @@ class MemoryOvercommit(Entry):
     as for any other start."""
     counts: Literal["configured", "used"] = "configured"
     """Part of a VM's memory that counts against its host. `used` counts its `memory_used`, but no
-    less than its reservation; a VM without that key counts in full. Both ratios apply to this
-    amount."""
+    less than its reservation. With `platform: none`, a VM without that key counts in full. Both
+    ratios apply to this amount."""
 
     @classmethod
     def prepared(cls, written: dict[Any, Any]) -> dict[Any, Any]:

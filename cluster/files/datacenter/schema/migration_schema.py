@@ -12,7 +12,6 @@ from cluster.files.datacenter.schema.readers import Limits, Parsed
 from cluster.files.datacenter.schema.values import (
     ByteRate,
     DurationOrZero,
-    LinkRate,
     Number,
     Proportion,
     Rate,
@@ -22,12 +21,12 @@ from cluster.files.datacenter.schema.values import (
 from cluster.files.datacenter.schema.written import DurationText, RateText, ShareText, SizeText
 from fusion.base import plausible
 from fusion.errors import InvalidInput
-from fusion.hosts.memory.spec import GuestMemory
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import Datacenter
 from fusion.units import decimal_comma, parse_duration, parse_share, parse_size
 
-#: Value of ``migration_network`` that sets no limit.
+#: Value of ``migration_network`` and ``stream`` that sets no limit.
 UNLIMITED = "unlimited"
 
 DEFAULT_SAMPLE = Datacenter("", (), ()).sample
@@ -62,7 +61,7 @@ def _part(value: object) -> Part:
     return part
 
 
-def _migration_network(value: object) -> float:
+def _limit_bps(value: object) -> float:
     if value == UNLIMITED:
         return math.inf
     try:
@@ -87,7 +86,7 @@ def _downtime(value: object) -> float:
     return downtime_s
 
 
-MigrationNetwork = Annotated[float, Parsed(_migration_network, RateText | Literal["unlimited"])]
+RateLimit = Annotated[float, Parsed(_limit_bps, RateText | Literal["unlimited"])]
 
 
 class MemoryMix(Entry):
@@ -166,9 +165,9 @@ class Migration(Entry):
     its host."""
     skip_hot: bool = _SETTINGS.skip_hot
     """Defers a page to the next round if it is written again before its turn."""
-    stream: LinkRate | None = None
+    stream: RateLimit | None = None
     """Maximum payload rate for a single migration, even while the guest is paused. Other migrations
-    can use the rest of the link. Default: no limit."""
+    can use the rest of the link. Default: `unlimited`."""
     overhead: DurationOrZero = _SETTINGS.overhead_s
     """Time a migration holds its slots before it starts copying. The guest keeps running."""
     rate: MigrationRate | None = None

@@ -104,6 +104,8 @@ def shown(value: object) -> str:
         return f"{{{', '.join([*pairs, *_more(value)])}}}"
     if isinstance(value, list):
         return f"[{', '.join([*map(_inner, value[:MOST_SHOWN]), *_more(value)])}]"
+    if isinstance(value, str):  # errors end up in reports, and the rest of a URL may be a secret
+        value = re.sub(r"://\S+", "://…", value)
     text = _SHORT.repr(value)
     return {"None": "nothing", "True": "true", "False": "false"}.get(text, text)
 

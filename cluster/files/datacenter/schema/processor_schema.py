@@ -13,7 +13,7 @@ from cluster.files.datacenter.schema.values import (
     switch,
 )
 from fusion.errors import InvalidInput
-from fusion.hosts.compute import spec
+from fusion.settings import scheduler as spec
 from fusion.units import format_duration
 
 

@@ -71,9 +71,7 @@ def _url(value: object) -> str:
     except ValueError:
         is_url = False
     if not is_url or not re.fullmatch("[!-~]+", str(value)):
-        raise InvalidInput(
-            f"{shown(value)} is not a plain HTTP URL; for example, http://web-1:8080/health"
-        )
+        raise InvalidInput("this is not a plain HTTP URL; for example, http://web-1:8080/health")
     return str(value)
 
 

@@ -7,14 +7,14 @@ from typing import Annotated
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Limits
 from cluster.files.datacenter.schema.values import (
-    Duration,
+    DurationOrZero,
     NameInAnyScript,
     Proportion,
     Reference,
     Whole,
     listed,
 )
-from fusion.availability.services.spec import USUAL_OBJECTIVE
+from fusion.settings.services import USUAL_OBJECTIVE
 
 #: Keys that say how many VMs have to answer, each with the VMs.
 KINDS = ("any", "all", "majority", "primary", "service")
@@ -38,8 +38,8 @@ class Group(Entry):
     all: Names | None = None
     """All of these VMs must respond."""
     majority: Names | None = None
-    """More than half of these VMs must respond (a quorum). With `takeover`, one of them is the
-    leader."""
+    """More than half of these VMs must respond (a quorum). Unless `takeover` is 0, one of them
+    is the leader."""
     primary: Names | None = None
     """One of these VMs is the leader and must respond, while the others are on standby."""
     service: Reference | None = None
@@ -48,10 +48,10 @@ class Group(Entry):
     """How many of the VMs in `of` must respond."""
     of: Names | None = None
     """The VMs that `at_least` refers to."""
-    takeover: Duration | None = None
-    """How long users keep sending requests to a failed VM before another VM takes over. Default: no
-    delay, except that a `primary` made up of guest cluster members waits for that cluster's
-    takeover."""
+    takeover: DurationOrZero | None = None
+    """How long users keep sending requests to a failed VM before another VM takes over. A
+    `primary` made up of guest cluster members defaults to that cluster's takeover. Default:
+    `0s`."""
     over: str = ""
     """Name of a `traffic` entry whose requests show whether these VMs are responding. Default:
     clients send requests directly to the VMs."""

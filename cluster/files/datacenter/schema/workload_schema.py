@@ -100,6 +100,8 @@ class TracesLoad(Entry):
     don't have timestamps."""
     format: Literal["planetlab", "bitbrains", "azure", "huawei-east-1", "csv"] | None = None
     """Trace format. Default: detected from the files."""
+    encoding: Annotated[str, Limits(1)] | None = None
+    """Encoding of files without a byte-order mark, such as `cp1252` or `gbk`. Default: UTF-8."""
     percent: Percent = 10.0
     """Load for VMs whose trace doesn't include one."""
     skip: DurationOrZero = 0.0

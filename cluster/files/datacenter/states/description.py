@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from cluster.files.datacenter.carried import Dropped
+from cluster.files.datacenter.chosen_values import ChosenValues
 from cluster.files.datacenter.content import FileContent
 from cluster.files.datacenter.designs.trees import Tree
 from cluster.files.datacenter.loader import CheckedFile, check_content
@@ -18,12 +19,12 @@ from cluster.files.datacenter.states.values import written
 from cluster.files.datacenter.workload_trees import HeldTraces
 from fusion.availability.guest_clusters.spec import without_guest_clusters
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.migration.settings import MigrationSettings
-from fusion.policy.hibernation_plan import NO_PLAN
+from fusion.settings.disk_loads import VolumeQos
+from fusion.settings.hibernation import NO_PLAN
+from fusion.settings.migration import MigrationSettings
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
-from fusion.storage.load_spec import VolumeQos
 from fusion.studies.settings import NO_SETTINGS
-from fusion.unknowns.spec import UnknownKind
 
 _WHY = "this can't be read from a state; use the datacenter file instead"
 
@@ -40,7 +41,7 @@ def describe(state: Datacenter) -> CheckedFile:
 
 
 def _tree(state: Datacenter, traces: HeldTraces) -> Tree:
-    own = as_tree(own_site_keys(state))
+    own, chosen = as_tree(own_site_keys(state)), ChosenValues(state)
     manager = state.manager
     heartbeat = written(
         Heartbeat,
@@ -51,10 +52,9 @@ def _tree(state: Datacenter, traces: HeldTraces) -> Tree:
     takeover_s = manager.takeover_s if manager.vms else None
     vrm = written(Vrm, standby=state.standby_vrm, vms=manager.vms, takeover=takeover_s)
     clusters = without_guest_clusters(state).clusters  # the loader adds their rules again
-    return written(
+    return {"platform": state.platform} | written(
         DatacenterFile,
         datacenter=state.name,
-        platform=state.platform,
         seed=state.seed,
         speed=state.speed,
         starts_at=state.starts_at,
@@ -64,11 +64,11 @@ def _tree(state: Datacenter, traces: HeldTraces) -> Tree:
         vrm=vrm | own.get("vrm", {}),
         unknown=_unknown(state),
         clusters=[hardware.cluster_entry(state, cluster) for cluster in clusters],
-        hosts=hardware.host_entries(state),
-        storage=hardware.storage_entry(state) | own.get("storage", {}),
-        vms=[guests.vm_entry(state, vm, traces) for vm in state.vms],
-        guest_clusters=[guests.guest_cluster_entry(each) for each in state.guest_clusters],
-        services=[guests.service_entry(each) for each in state.services],
+        hosts=hardware.host_entries(state, chosen),
+        storage=hardware.storage_entry(state, chosen) | own.get("storage", {}),
+        vms=[guests.vm_entry(state, vm, chosen, traces) for vm in state.vms],
+        guest_clusters=[guests.guest_cluster_entry(each, chosen) for each in state.guest_clusters],
+        services=[guests.service_entry(state, each) for each in state.services],
         clients=guests.client_entries(state),
     )
 
@@ -119,7 +119,7 @@ def undescribed(state: Datacenter) -> Iterator[Dropped]:
         "clusters.migration": [
             each.name
             for each in state.clusters
-            if replace(each.migration, compression=usual.compression, overhead_s=usual.overhead_s)
+            if replace(each.migration, compression=usual.compression, overhead_s=0, stream_bps=0)
             != usual
         ],
     }

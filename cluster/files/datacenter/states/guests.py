@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.files.datacenter.chosen_values import ChosenValues
 from cluster.files.datacenter.designs.trees import Tree
 from cluster.files.datacenter.schema import guest_cluster_schema, service_schema, storage_schema
 from cluster.files.datacenter.schema.network_schema import Vnic
@@ -9,16 +10,20 @@ from cluster.files.datacenter.schema.numa_schema import Numa
 from cluster.files.datacenter.schema.vm_schema import CpuQos, VmGroup
 from cluster.files.datacenter.states.values import percent, written
 from cluster.files.datacenter.workload_trees import HeldTraces, workload_tree
+from cluster.files.yaml_text import size
 from fusion import spec
+from fusion.availability.assumed_values import has_usual_takeover
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.availability.services.clients import is_service_client
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.hosts.memory.profiles import PROFILES
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 
 
-def vm_entry(state: spec.Datacenter, planned: spec.PlannedVm, traces: HeldTraces) -> Tree:
+def vm_entry(
+    state: spec.Datacenter, planned: spec.PlannedVm, chosen: ChosenValues, traces: HeldTraces
+) -> Tree:
     vm = planned.spec
-    pair, scale, memory = vm.fault_tolerance, vm.auto_scale, vm.memory
+    pair, scale = vm.fault_tolerance, vm.auto_scale
     is_free = not vm.belongs_to_host  # otherwise several keys are implied
     entry = written(
         VmGroup,
@@ -28,14 +33,10 @@ def vm_entry(state: spec.Datacenter, planned: spec.PlannedVm, traces: HeldTraces
         vcpus=vm.vcpus,
         mhz=vm.vcpu_mhz,
         memory_bytes=vm.memory_bytes,
-        memory_profile=memory.profile if memory.profile in PROFILES else None,
-        memory_used_bytes=memory.used_bytes(vm.memory_bytes) if memory.has_memory_used else None,
         memory_reservation_bytes=vm.memory_reservation_bytes or None,
         workload=_workload(planned, traces),
         cpu=_cpu(vm),
         start=planned.start,
-        boot=vm.boot_s,
-        shutdown=vm.shutdown_s,
         volumes=[_volume(each) for each in vm.volumes if not each.shared],
         ha=vm.ha if is_free else None,
         autostart=vm.autostart and is_free,
@@ -59,13 +60,17 @@ def vm_entry(state: spec.Datacenter, planned: spec.PlannedVm, traces: HeldTraces
         ),
         guest=vm.guest_system,
         auto_scale=scale and f"{scale.least}..{scale.most}",
-        disk_timeout=vm.disk_timeout_s or None,
         boot_needs=vm.boot_needs,
         boot_needs_timeout=vm.boot_needs_timeout_s or None,
     )
-    if vm.on_guest_fault != state.on_guest_fault:
-        entry["on_guest_fault"] = vm.on_guest_fault.value
-    return entry
+    own = chosen.of_vm(vm)
+    if vm.memory.profile not in PROFILES:
+        own.pop("memory_profile", None)
+    if "memory_used" in own:
+        own["memory_used"] = size(own["memory_used"])
+    if "on_guest_fault" in own:
+        own["on_guest_fault"] = vm.on_guest_fault.value
+    return entry | own
 
 
 def _workload(planned: spec.PlannedVm, traces: HeldTraces) -> Tree:
@@ -97,13 +102,18 @@ def _nic(card: spec.Vnic) -> Tree:
     return written(Vnic, network=card.network, kind=card.kind, queues=card.queues)
 
 
-def service_entry(service: ServiceSpec) -> Tree:
+def service_entry(state: spec.Datacenter, service: ServiceSpec) -> Tree:
+    groups = [
+        _group(group)
+        | ({} if has_usual_takeover(state, service, row) else {"takeover": group.takeover_s})
+        for row, group in enumerate(service.groups)
+    ]
     is_usual = service.objective == service_schema.Service.objective
     return written(
         service_schema.Service,
         name=service.name,
-        needs=[_group(each) for each in service.needs],
-        wants=[_group(each) for each in service.wants],
+        needs=groups[: len(service.needs)],
+        wants=groups[len(service.needs) :],
         objective=None if is_usual else percent(service.objective),
     )
 
@@ -111,10 +121,9 @@ def service_entry(service: ServiceSpec) -> Tree:
 def _group(group: ServiceGroup) -> Tree:
     if group.kind is GroupKind.SERVICE:
         return {"service": group.service}
-    entry: Tree = {group.kind.value: list(group.vms)}
     if group.kind is GroupKind.AT_LEAST:
-        entry = {"at_least": group.least, "of": list(group.vms)}
-    return entry | written(service_schema.Group, takeover=group.takeover_s or None)
+        return {"at_least": group.least, "of": list(group.vms)}
+    return {group.kind.value: list(group.vms)}
 
 
 def client_entries(state: spec.Datacenter) -> list[Tree]:
@@ -138,12 +147,11 @@ def client_entries(state: spec.Datacenter) -> list[Tree]:
     ]
 
 
-def guest_cluster_entry(cluster: GuestClusterSpec) -> Tree:
+def guest_cluster_entry(cluster: GuestClusterSpec, chosen: ChosenValues) -> Tree:
     return written(
         guest_cluster_schema.GuestCluster,
         name=cluster.name,
         vms=cluster.vms,
         volume=_volume(cluster.volume),
         mode=cluster.mode,
-        takeover=cluster.takeover_s,
-    )
+    ) | chosen.of_guest_cluster(cluster)

@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import math
 
+from cluster.files.datacenter.chosen_values import ChosenValues
 from cluster.files.datacenter.designs.trees import Tree
-from cluster.files.datacenter.expansion.platform_expansion import with_platform
 from cluster.files.datacenter.platform_change import as_tree, own_cluster_keys
 from cluster.files.datacenter.schema import balancing_schema, pool_schema, storage_schema
-from cluster.files.datacenter.schema.host_schema import HostGroup, Nic
-from cluster.files.datacenter.schema.schema import Cluster, ClusterLimits, DatacenterFile
+from cluster.files.datacenter.schema.host_schema import DEFAULT_MIGRATION_BPS, HostGroup, Nic
+from cluster.files.datacenter.schema.migration_schema import UNLIMITED
+from cluster.files.datacenter.schema.schema import Cluster, ClusterLimits
 from cluster.files.datacenter.states.values import percent, written
 from cluster.files.yaml_text import size
 from fusion import spec
 from fusion.hosts.compute.power_classes import CLASSES, assumed_watts
-from fusion.policy.balancing.settings import BalancingSettings, PowerSettings
 from fusion.policy.launch_space import allocated_at_launch
 from fusion.policy.memory_settings import memory_limit_share
+from fusion.settings.balancing import BalancingSettings, PowerSettings
 from fusion.storage.local_volumes import entry_of
 from fusion.unknowns.implied import measured_hosts
 
@@ -51,6 +52,8 @@ def cluster_entry(state: spec.Datacenter, cluster: spec.ClusterSpec) -> Tree:
         numa = host.numa
         entry |= written(Cluster, limits=limits, host_numa=numa.placement, guest_numa=numa.guest)
     own: Tree = as_tree(own_cluster_keys(state, cluster)).get("clusters", {})
+    if "drs" in own:  # only its interval depends on the platform
+        own["drs"] |= entry.get("drs", {"automation": "off"})
     return entry | own
 
 
@@ -59,7 +62,6 @@ def _balancing(settings: BalancingSettings) -> Tree | None:
         balancing_schema.Balancing,
         criterion=settings.criterion,
         aggressiveness=None if settings.levels == BalancingSettings().levels else settings.levels,
-        interval=settings.interval_s,
         exceptions=[
             {"vms": it.vms, "automation": it.automation.value} for it in settings.exceptions
         ],
@@ -94,19 +96,14 @@ def _admission(admission: spec.Admission) -> Tree | None:
     return {"policy": kind.value, **values[kind]} if kind in values else None
 
 
-def host_entries(state: spec.Datacenter) -> list[Tree]:
+def host_entries(state: spec.Datacenter, chosen: ChosenValues) -> list[Tree]:
     measured = measured_hosts(state.unknowns)
-    plain = {"datacenter": state.name, "platform": state.platform}
-    example = DatacenterFile.read({**plain, "hosts": [{"name": "h", "cores": 8, "memory": "8GiB"}]})
-    usual_boot_s = with_platform(example).hosts[0].boot
     entries = []
     for host in state.hosts:
         entry = _host(host, is_measured=host.name in measured)
         if len(state.clusters) > 1:
             entry["cluster"] = host.cluster
-        if host.boot_s != usual_boot_s or f"hosts.{host.name}.boot" in state.written_keys:
-            entry["boot"] = host.boot_s
-        entries.append(entry)
+        entries.append(entry | chosen.of_host(host))
     return entries
 
 
@@ -128,7 +125,7 @@ def _host(host: spec.HostSpec, *, is_measured: bool) -> Tree:
         dom0=dom0 if is_measured or host.dom0 != spec.Dom0() else None,
         cpu_generation=host.cpu_generation,
         power=_power_class(host) or host.power_watts,
-        migration_network="unlimited" if math.isinf(host.migration_bps) else host.migration_bps,
+        migration_network=_migration_network(host),
         networks=host.networks,
         start=host.start and not host.maintenance,
         threads_per_core=host.threads_per_core,
@@ -137,6 +134,14 @@ def _host(host: spec.HostSpec, *, is_measured: bool) -> Tree:
         nested_paging_cost=percent(host.nested_paging_cost) if host.nested_paging_cost else None,
         gpus=gpus and {"model": gpus.model, "passthrough": gpus.passthrough, "shared": gpus.shared},
     )
+
+
+def _migration_network(host: spec.HostSpec) -> float | str | None:
+    """Return the bandwidth for migrations, unless it follows from the NICs or is the default."""
+    links_bps = {nic.link_bps for nic in host.nics if "migration" in nic.planes}
+    if {host.migration_bps} == (links_bps or {DEFAULT_MIGRATION_BPS}):
+        return None
+    return UNLIMITED if math.isinf(host.migration_bps) else host.migration_bps
 
 
 def _power_class(host: spec.HostSpec) -> str:
@@ -149,7 +154,7 @@ def _power_class(host: spec.HostSpec) -> str:
     return next(fitting, "")
 
 
-def storage_entry(state: spec.Datacenter) -> Tree:
+def storage_entry(state: spec.Datacenter, chosen: ChosenValues) -> Tree:
     allocated = allocated_at_launch(state)
     arrays, pools, local = [], [], []
     for array in state.arrays:
@@ -165,7 +170,7 @@ def storage_entry(state: spec.Datacenter) -> Tree:
             else:
                 pools.append(_pool(array, store, used_bytes))
         if stores:
-            arrays.append(_array(array, stores))
+            arrays.append(_array(array, stores) | chosen.of_array(array))
     move_rate = state.move_bytes_s or None
     entry = written(storage_schema.Storage, arrays=arrays, pools=pools, local=local)
     return entry | written(storage_schema.Storage, move_rate=move_rate)
@@ -177,7 +182,6 @@ def _array(array: spec.ArraySpec, datastores: list[Tree]) -> Tree:
         iops=array.iops,
         service_time=array.service_s,
         standby=array.standby or None,
-        boot=array.boot_s,
         devices=[{"name": each.name, "size": each.size_bytes} for each in array.devices],
         datastores=datastores,
     )

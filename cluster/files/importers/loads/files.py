@@ -138,16 +138,18 @@ def _read_folder(folder: Path, hints: Hints) -> Measured:
     )
 
 
-def are_loads_alone(path: Path) -> bool:
+def are_loads_alone(path: Path, encoding: str | None) -> bool:
     """Return whether ``path`` has loads in a form or a unit that traces do not have."""
     try:
         if path.is_file() and is_workbook(path) and has_inventory(Workbook(path)):
             return False
-        found = read_loads(path, hints=Hints(_ANY_NOTATION))
+        found = read_loads(path, hints=Hints(replace(_ANY_NOTATION, encoding=encoding)))
     except InvalidInput, OSError:
         return False
-    if found.summaries or path.is_dir() or tables.find_header(path, plain_csv.recognises) is None:
+    if found.summaries or path.is_dir():
         return True
-    form = form_of(path)
+    if tables.find_header(path, plain_csv.recognises, encoding) is None:
+        return True
+    form = form_of(path, encoding)
     highest = max((max(each.loads, default=0.0) for each in found.series), default=0.0)
     return form is None or form.metric is not None or highest > _MOST_PERCENT

@@ -32,6 +32,7 @@ def read_json(path: Path, source: str) -> Measured:
     Raises ``InvalidInput`` if it has none.
     """
     try:
+        # Servers write JSON in UTF-8, whatever the tables of the same import are in.
         document = json.loads(read_text(path, MAX_FILE_BYTES))
     except InvalidInput as error:
         raise InvalidInput(f"{source} {error}") from None

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from cluster.files.importers.inventory import ImportedInventory, Manager, Vm, counted
-from cluster.files.importers.platforms import default_of
 from cluster.files.yaml_text import listing, mapping, scalar
-from fusion.unknowns.spec import UnknownKind
+from fusion.settings.platforms import default_of
+from fusion.settings.unknowns import UnknownKind
 
 
 def choose_manager_vms(inventory: ImportedInventory) -> None:

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Set
 from cluster.files.importers.inventory import Cluster, Entry, ImportedInventory, counted
 from cluster.files.importers.parts.sharing import state_shared
 from fusion.errors import InvalidInput
-from fusion.unknowns.spec import UnknownKind
+from fusion.settings.unknowns import UnknownKind
 
 
 def keep_clusters(inventory: ImportedInventory, chosen: Set[Cluster]) -> None:

@@ -15,8 +15,8 @@ from cluster.files.importers.inventory import (
 )
 from cluster.files.importers.services import numbered_groups
 from cluster.files.importers.storage.space import allocated_bytes
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import MIB, format_count, format_size
-from fusion.unknowns.spec import UnknownKind
 
 
 def state_shared(

@@ -9,8 +9,8 @@ from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table, plain
 from fusion.errors import InvalidInput
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import format_count
-from fusion.unknowns.spec import UnknownKind
 
 #: Automation levels by column. Older exports write the position in vSphere's enumeration instead.
 _LEVELS = {

@@ -8,8 +8,8 @@ from cluster.files.importers.inventory import Datastore, ImportedInventory
 from cluster.files.importers.storage_products import FUSIONSTORAGE, NUTANIX, VSAN
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, plain
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import MIB
-from fusion.unknowns.spec import UnknownKind
 
 #: Types by plain name, without a version. VMFS can be on a LUN or on a disk of the host.
 _POOLS = {"vsan": VSAN, "vsanesa": VSAN, "dsware": FUSIONSTORAGE}

@@ -10,9 +10,9 @@ from cluster.files.importers.processors import class_of
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table, plain
 from fusion.errors import InvalidInput
-from fusion.policy.cpu_models import has_all_of
+from fusion.hosts.cpu_models import has_all_of
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import MIB
-from fusion.unknowns.spec import UnknownKind
 
 #: Memory of a host above which a number is one of bytes, as some versions write them.
 _MOST_MIB = 1 << 26

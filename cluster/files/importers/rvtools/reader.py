@@ -55,10 +55,6 @@ def read_rvtools(workbook: Workbook, source: Path) -> ImportedInventory:
 def _inventory(sheets: Sheets, source: str, left_out: Set[str]) -> ImportedInventory:
     tables = _tables(sheets, left_out)
     inventory = ImportedInventory(Path(source).stem, source, _platform(tables["vhost"]))
-    for encoding in {table.sheet.encoding for table in tables.values() if table.sheet.encoding}:
-        inventory.assume(
-            "datacenter", f"CSV files are encoded in {encoding}; use --encoding to change that"
-        )
     hosts = read_hosts(tables["vhost"], inventory)
     clusters = {}
     if "vcluster" in tables:

@@ -11,6 +11,7 @@ from cluster.files.importers.tables.csv_files import read_csv
 from cluster.files.importers.tables.table import Sheet, plain, table_of, tells
 from cluster.files.importers.tables.workbook import Workbook
 from cluster.files.importers.unknown_format import unknown_format
+from cluster.files.text_encoding import WrongEncoding
 from fusion.errors import InvalidInput
 
 #: Usual names by plain name: of sheets without which there is no datacenter, and of the others.
@@ -63,6 +64,8 @@ def sheets_of_workbook(workbook: Workbook, source: Path) -> Sheets:
 def _csv(path: Path, encoding: str | None) -> Sheet | InvalidInput:
     try:
         return read_csv(path, encoding)
+    except WrongEncoding:  # an option fixes that, so even an optional sheet isn't left out
+        raise
     except InvalidInput as error:
         return error
     except OSError as error:

@@ -8,8 +8,8 @@ from dataclasses import replace
 
 from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from fusion.base.names import some_of
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import format_count, format_size
-from fusion.unknowns.spec import UnknownKind
 
 #: Share of their size that thin disks are taken to have filled at least.
 _LEAST_FILLED = 0.1

@@ -11,8 +11,8 @@ from dataclasses import replace
 from cluster.files.importers.inventory import Datastore, Host, ImportedInventory, Vm
 from cluster.files.importers.storage.witnesses import needs_witness
 from cluster.files.importers.storage_products import ERASURE_CODING, VSAN, Product
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import format_count
-from fusion.unknowns.spec import UnknownKind
 
 #: Difference of free space up to which datastores count as parts of one pool. Their rows are not
 #: written at the same instant.

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from fusion.base.names import format_names
-from fusion.unknowns.spec import UnknownKind
+from fusion.settings.unknowns import UnknownKind
 
 
 def assume_hosts(inventory: ImportedInventory) -> None:

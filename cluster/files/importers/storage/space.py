@@ -7,10 +7,10 @@ from dataclasses import replace
 
 from cluster.files.importers.inventory import Datastore, ImportedInventory
 from cluster.files.importers.memory import memory_spec
+from fusion.settings.unknowns import UnknownKind
 from fusion.storage.pool_spec import PoolSpec
 from fusion.storage.swap_files import unreserved_bytes
 from fusion.units import MIB, TIB, format_size
-from fusion.unknowns.spec import UnknownKind
 
 
 def fit_space(inventory: ImportedInventory) -> None:

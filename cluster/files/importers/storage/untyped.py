@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.files.importers.inventory import Cluster, Datastore, ImportedInventory
 from cluster.files.importers.storage_products import VSAN
-from fusion.unknowns.spec import UnknownKind
+from fusion.settings.unknowns import UnknownKind
 
 
 def recognise_vsans(inventory: ImportedInventory) -> None:

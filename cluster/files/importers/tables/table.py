@@ -51,14 +51,10 @@ def letters(column: int) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Sheet:
-    """Rows of a sheet or CSV file, beginning with row 1. ``title`` is its name in messages.
-
-    ``encoding`` is set where the text has letters whose encoding was assumed.
-    """
+    """Rows of a sheet or CSV file, beginning with row 1. ``title`` is its name in messages."""
 
     title: str
     rows: Sequence[Sequence[object]]
-    encoding: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,11 +11,11 @@ from cluster.rpc.convert import vm_from_message
 from cluster.rpc.v1.common_pb2 import VM_STATE_HIBERNATED
 from cluster.rpc.v1.network_pb2 import Port
 from cluster.rpc.v1.vrm_pb2 import Vm
-from fusion.hosts.devices.disks import DiskDevice
+from fusion.base.volume_id import VolumeId
 from fusion.networks.port_totals import key_of
+from fusion.settings.disk_devices import DiskDevice
+from fusion.settings.guest_faults import GuestFaultResponse
 from fusion.spec import VmSpec, VolumeSpec, indexed
-from fusion.storage.volume_id import VolumeId
-from fusion.vms.guest_faults.faults import GuestFaultResponse
 from fusion.vms.states import vm_id
 
 _ON_CRASH = {

@@ -10,8 +10,8 @@ from cluster.frontends.libvirt.machines import Machine
 from cluster.roles.agent.agent import Agent
 from fusion.arrays import Floats, Ints
 from fusion.fleet.frames import MemoryUse
-from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.networks.port_totals import key_of
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.spec import HostSpec
 
 _PAGE_KIB = PAGE_BYTES >> 10

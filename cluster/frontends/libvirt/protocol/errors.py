@@ -13,7 +13,6 @@ class Code(IntEnum):
     INTERNAL_ERROR = 1
     NO_SUPPORT = 3
     INVALID_ARGUMENT = 8
-    OPERATION_FAILED = 9
     XML_ERROR = 27
     READ_ONLY = 29
     RPC = 39
@@ -26,7 +25,6 @@ class Code(IntEnum):
     TIMEOUT = 68
     ARGUMENT_UNSUPPORTED = 74
     NO_METADATA = 80
-    ACCESS_DENIED = 88
 
 
 #: The part of libvirt that reports an error, for its text; the hypervisor's driver.

@@ -114,7 +114,7 @@ async def make_template(call: Call, vm: vrm_pb2.Vm) -> Json:
         return await call.ask(call.stub(TemplatesStub).CreateTemplate, request), name
 
     async def is_taken(name: str) -> bool:
-        return any(template.name == name for template in await all_templates(call))
+        return bool(await all_templates(call, name))
 
     task, name = await with_free_name(call, shown, order, is_taken)
     call.context.template_ids |= {name: identity, task.id: identity}

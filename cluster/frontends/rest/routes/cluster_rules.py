@@ -11,6 +11,7 @@ from cluster.frontends.http.errors import invalid, not_found
 from cluster.frontends.rest.annotations import (
     Labels,
     annotate,
+    annotation_of,
     annotations_below,
     described,
     refuse_changes,
@@ -43,7 +44,7 @@ async def get_cluster(call: Call) -> Json:
         rule_view(name, int(labels["type"]), [])
         for name, labels in (await _without_vms(call)).items()
     ]
-    texts = (await annotations_below(call, "clusters")).get(found.name)
+    texts = await annotation_of(call, "clusters", found.name)
     return {**described(cluster_view(call.urns, found), texts), "drsSetting": setting}
 
 
@@ -65,7 +66,7 @@ async def change_cluster(call: Call) -> Json:
     ]
     given = {name: body.text(name) or "" for name in _TEXTS if name in body}
     if given:
-        texts = (await annotations_below(call, "clusters")).get(cluster.name, {})
+        texts = await annotation_of(call, "clusters", cluster.name)
         await annotate(call, ("clusters", cluster.name), texts | given)
     if settings is not None:
         await call.ask(call.stub(BalancingStub).ConfigureBalancing, settings)

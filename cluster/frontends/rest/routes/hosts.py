@@ -12,6 +12,7 @@ from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.annotations import (
     Labels,
     annotate,
+    annotation_of,
     annotations_below,
     described,
     refuse_changes,
@@ -79,8 +80,8 @@ async def get_host(call: Call) -> Json:
 
 async def _view(call: Call, host: vrm_pb2.Host) -> Json:
     name, addresses = host.spec.name, await host_addresses(call, [host])
-    texts = await annotations_below(call, "hosts")
-    return described(host_view(call.urns, host, addresses[name]), texts.get(name))
+    texts = await annotation_of(call, "hosts", name)
+    return described(host_view(call.urns, host, addresses[name]), texts)
 
 
 @routes.get(f"{HOST}/computeResourceStatics")
@@ -144,7 +145,7 @@ async def modify_host(call: Call) -> Json:
     name = host.spec.name
     refuse_changes(call.body, await _view(call, host), ("description",), "host")
     if "description" in call.body:
-        texts = (await annotations_below(call, "hosts")).get(name, {})
+        texts = await annotation_of(call, "hosts", name)
         texts["description"] = call.body.text("description") or ""
         await annotate(call, ("hosts", name), texts)
     return joint(call, "host.modify", ("hosts", name))

@@ -20,6 +20,7 @@ from cluster.frontends.rest.port_group_names import (
     describe_port_group,
     port_group_name,
     port_group_texts,
+    texts_of_port_group,
 )
 from cluster.frontends.rest.routes.switches import SWITCH
 from cluster.frontends.rest.routing import SITE, Routes
@@ -105,11 +106,13 @@ def _has_vlan(group: network_pb2.PortGroup, vlan: int, vlans: dict[str, int]) ->
 
 @routes.get(PORT_GROUP)
 async def get_port_group(call: Call) -> Json:
-    network = await find_switch(call, *_PARTS)
+    await find_switch(call)
+    network = await read_network(call, "port_groups", only=call.path["group"])
     for group, ports in zip(network.port_groups, network.ports, strict=True):
         if (group.switch, group.name) == (call.path["switch"], call.path["group"]):
-            view = port_group_view(call.urns, group, ports, subnet_vlans(network.subnets))
-            return described(view, (await port_group_texts(call)).get(group.name))
+            subnets = await read_network(call, "subnets", only=group.subnet or group.name)
+            view = port_group_view(call.urns, group, ports, subnet_vlans(subnets.subnets))
+            return described(view, await texts_of_port_group(call, group.name))
     raise not_found(f"switch {call.path['switch']} has no port group {call.path['group']}")
 
 
@@ -169,7 +172,7 @@ async def delete_port_group(call: Call) -> Json:
 
 async def _present(call: Call) -> network_pb2.PortGroup:
     """Return the port group in the path of the request."""
-    for group in (await read_network(call, "port_groups")).port_groups:
+    for group in (await read_network(call, "port_groups", only=call.path["group"])).port_groups:
         if (group.switch, group.name) == (call.path["switch"], call.path["group"]):
             return group
     raise not_found(f"switch {call.path['switch']} has no port group {call.path['group']}")

@@ -9,7 +9,13 @@ from google.protobuf.field_mask_pb2 import FieldMask
 from cluster.frontends.accounts.rights import Right
 from cluster.frontends.http.errors import invalid, not_found
 from cluster.frontends.identities import Urns
-from cluster.frontends.rest.annotations import annotate, annotations_below, described, forget
+from cluster.frontends.rest.annotations import (
+    annotate,
+    annotation_of,
+    annotations_below,
+    described,
+    forget,
+)
 from cluster.frontends.rest.call import Call, Json
 from cluster.frontends.rest.joint_tasks import joint
 from cluster.frontends.rest.labels import name_label
@@ -53,14 +59,12 @@ async def list_subnets(call: Call) -> Json:
 @routes.get(SUBNET)
 async def get_subnet(call: Call) -> Json:
     subnet = await _present(call)
-    texts = await annotations_below(call, "subnets")
-    return described(_view(call.urns, subnet), texts.get(subnet.name))
+    return described(_view(call.urns, subnet), await annotation_of(call, "subnets", subnet.name))
 
 
 async def _present(call: Call) -> network_pb2.Subnet:
-    for subnet in (await read_network(call, "subnets")).subnets:
-        if subnet.name == call.path["subnet"]:
-            return subnet
+    for subnet in (await read_network(call, "subnets", only=call.path["subnet"])).subnets:
+        return subnet
     raise not_found(f"there is no subnet {call.path['subnet']}")
 
 
@@ -96,7 +100,7 @@ async def modify_subnet(call: Call) -> Json:
             subnet=subnet, replace=True, mask=FieldMask(paths=paths)
         )
         await call.ask(call.stub(NetworksStub).PutSubnet, request)
-    texts = (await annotations_below(call, "subnets")).get(subnet.name, {})
+    texts = await annotation_of(call, "subnets", subnet.name)
     if "description" in body:
         texts["description"] = body.text("description") or ""
     if (shown := body.name()) is not None:

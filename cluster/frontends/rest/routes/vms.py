@@ -78,9 +78,8 @@ async def _view(call: Call) -> Json:
     template = await find_template(call, call.path["vm"])
     (view,) = await vm_views(call, [template or await find_vm(call)])
     if template is None:
-        linked = {vm for each in await all_templates(call) for vm in each.linked}
         vm = view["urn"].rpartition(":")[2]
-        view["isLinkClone"] = vm in linked
+        view["isLinkClone"] = bool(await all_templates(call, vm=vm))
         await name_disks(call, vm, view["vmConfig"]["disks"])
     return view
 

@@ -22,22 +22,17 @@ SNAPSHOT = f"{SITE}/volumesnapshots/{{snapshot}}"
 MISSING = "10430051"
 
 
-async def _snapshots(call: Call) -> list[volumes_pb2.VolumeSnapshotEntry]:
-    request = volumes_pb2.ListVolumeSnapshotsQuery()
+async def _snapshots(call: Call, uuid: str = "") -> list[volumes_pb2.VolumeSnapshotEntry]:
+    request = volumes_pb2.ListVolumeSnapshotsQuery(uuid=uuid)
     answer = await call.ask(call.stub(VolumesStub).ListVolumeSnapshots, request)
     return list(answer.snapshots)
 
 
 async def _find(call: Call, uuid: str) -> volumes_pb2.VolumeSnapshotEntry:
     """Return the snapshot with ``uuid``, which clients write with hyphens or without."""
-    for snapshot in await _snapshots(call):
-        if _digits(snapshot.name) == _digits(uuid):
-            return snapshot
+    for snapshot in await _snapshots(call, uuid):
+        return snapshot
     raise HttpError(404, MISSING, f"there is no volume snapshot {uuid}")
-
-
-def _digits(uuid: str) -> str:
-    return uuid.replace("-", "").lower()
 
 
 @routes.get(f"{SITE}/volumesnapshots")
@@ -72,7 +67,7 @@ async def create_volume_snapshot(call: Call) -> Json:
         raise invalid("volumeUrn: missing; specify a volume URN")
     volume = await find_volume(call, call.urns.identity(urn, "volumes"))
     uuid = call.body.text("snapshotUuid") or call.request_id()
-    if any(_digits(each.name) == _digits(uuid) for each in await _snapshots(call)):
+    if await _snapshots(call, uuid):
         raise invalid(f"snapshotUuid: snapshot {uuid} already exists")
     order = volumes_pb2.VolumeSnapshotOrder(
         request_id=call.request_id(), volume=volume.id, name=uuid

@@ -12,7 +12,7 @@ from cluster.frontends.rest.labels import IS_TEMPLATE, labels_of, shown_name
 from cluster.frontends.rest.views.network_cards import nic_view, nic_views
 from cluster.frontends.rest.views.storage_types import StorageTypes
 from cluster.rpc.v1 import clones_pb2, common_pb2, network_pb2, vrm_pb2
-from fusion.storage.volume_id import VolumeId
+from fusion.base.volume_id import VolumeId
 from fusion.units import GIB, MIB
 
 #: The product has no status of its own for some states, which are short.

@@ -10,7 +10,9 @@ from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.runtime.black_box_files import BlackBoxFiles
 
 
-def build(core: AgentCore, files: BlackBoxFiles, copies: VmCopies, renewals: LeaseRenewals) -> None:
+def build(
+    core: AgentCore, files: BlackBoxFiles, copies: VmCopies, renewals: LeaseRenewals
+) -> Recorder:
     """Record the hosts of the agent from now on."""
     recorder = Recorder(
         host_group=core.host_group,
@@ -31,3 +33,4 @@ def build(core: AgentCore, files: BlackBoxFiles, copies: VmCopies, renewals: Lea
     core.services.serve(HostBlackBoxes(core.host_group, recorder, files, core.clock))
     core.services.show(recorder)
     files.follow(recorder)
+    return recorder

@@ -12,7 +12,7 @@ import numpy as np
 
 from cluster.roles.agent.host.view_diff import changed_vms
 from cluster.roles.agent.vms.vm_copies import VmCopies
-from cluster.telemetry.black_boxes.journal import FILE_S, NEVER, Journal
+from cluster.telemetry.black_boxes.journal import FILE_S, NEVER, Journal, delayed
 from fusion.fleet.view import FleetView
 
 #: Share of the hosts whose entries may be out of a window before all are compressed again.
@@ -88,6 +88,14 @@ class HostEntries:
         """Add entries with instant and row; the window begins at ``from_s`` by now."""
         self._recent.extend(entries)
         self._move_on(from_s)
+
+    def age(self, by_s: float) -> None:
+        """Move all entries into the past."""
+        self._recent = deque(
+            (at_s - by_s, row, delayed(it, -by_s)) for at_s, row, it in self._recent
+        )
+        self._older = {row: delayed(entry, -by_s) for row, entry in self._older.items()}
+        self._older_changed, self._valid_until_s = bool(self._older), -math.inf
 
     def encoded(self, from_s: float) -> Encoded:
         """Return the entries of a journal that begins at ``from_s``."""

@@ -17,6 +17,9 @@ class Pauses:
     def add(self, from_s: float, until_s: float) -> None:
         self._pauses.append((from_s, until_s))
 
+    def age(self, by_s: float) -> None:
+        self._pauses = deque(((one - by_s, other - by_s) for one, other in self._pauses), KEPT)
+
     def window(self, until_s: float, span_s: float) -> tuple[float, list[tuple[float, float]]]:
         """Return the instant since which the process has run for ``span_s``, and its pauses."""
         from_s = until_s - span_s

@@ -6,6 +6,7 @@ when a renewal or a file needs it.
 
 from __future__ import annotations
 
+import operator
 import traceback
 from collections import deque
 from collections.abc import Iterable, Sequence
@@ -34,6 +35,7 @@ from cluster.telemetry.black_boxes.journal import (
     Journal,
     Source,
     copies_in,
+    delayed,
 )
 from fusion.fleet.view import FleetView
 
@@ -74,7 +76,7 @@ class Recorder:
         self._constant = Journal(step_s=step_s, arrays=arrays).SerializeToString()
         self._view = view = host_group.view  # as of the last entries
         self._row_of = {host: row for row, host in enumerate(view.hosts.names)}
-        self._loads: Trail[tuple[bytes, bytes]] = Trail(step_s)  # demand and use
+        self._loads: Trail[tuple[bytes, bytes]] = Trail(step_s)  # demand and use, by calendar
         self._loaded: FleetView | None = None  # view of the last loads
         self._vrm: Trail[None] = Trail(step_s)
         self._peers: Trail[str] = Trail(step_s)
@@ -88,7 +90,7 @@ class Recorder:
         self._powered: dict[int, tuple[int, float]] = {}  # incarnation and its start, by row
         self._events: deque[tuple[float, bytes]] = deque(maxlen=EVENTS)
         self._pauses = Pauses()
-        self._enter(self._row_of.values(), view.now_s)
+        self._enter(self._row_of.values(), clock.now())
 
     # Recording
 
@@ -159,6 +161,24 @@ class Recorder:
 
     def note_pause(self, from_s: float, until_s: float) -> None:
         self._pauses.add(from_s, until_s)
+
+    def skip(self, by_s: float) -> None:
+        """Move all history into the past, since the host's clock stands still in a skip."""
+        now_s = self._now()
+        self._enter((), now_s)
+        self._vrm.age(by_s, now_s, lambda nothing, _: nothing)
+        self._peers.age(by_s, now_s, lambda peer, _: peer)
+        for array, answers in self._answers.items():
+            answers.age(by_s, now_s, operator.sub)
+            left_out = self._left_out[array]
+            left_out |= {row: at_s - by_s for row, at_s in left_out.items() if at_s != NEVER}
+        for entries in self._entries.values():
+            entries.age(by_s)
+        self._pauses.age(by_s)
+        self._powered = {row: (it[0], it[1] - by_s) for row, it in self._powered.items()}
+        from_s, _ = self._pauses.window(now_s, FILE_S)
+        events = ((at_s - by_s, event) for at_s, event in self._events if at_s - by_s >= from_s)
+        self._events = deque(((at_s, delayed(it, -by_s)) for at_s, it in events), EVENTS)
 
     def _add_error(self, kind: str, message: str, error: BaseException, host: str) -> None:
         lines = "".join(traceback.format_exception(error))
@@ -240,15 +260,16 @@ class Recorder:
         self._files.find_pause()
         from_s, pauses = self._pauses.window(until_s, span_s)
         self._add_loads(self._host_group.view)
-        load_s, loads = self._loads.since(from_s)
+        skipped_s = self._clock.skipped_s
+        load_s, loads = self._loads.since(from_s + skipped_s)
         demands, uses = zip(*loads, strict=True)
         journal = Journal(
             until_s=until_s,
             from_s=from_s,
-            load_s=load_s,
+            load_s=[at_s - skipped_s for at_s in load_s] if skipped_s else load_s,
             used_mhz=b"".join(uses),
             vrm_answer_s=self._vrm.since(from_s)[0],
-            skipped_s=self._clock.skipped_s,
+            skipped_s=skipped_s,
         )
         if demands != uses:
             journal.demand_mhz = b"".join(demands)

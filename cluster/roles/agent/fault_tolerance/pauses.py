@@ -10,9 +10,9 @@ from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.migration.request import MigrationRequest
 from fusion.availability.fault_tolerance.overhead import Overhead, overhead
 from fusion.errors import NotFound
-from fusion.hosts.memory.spec import GuestMemory
-from fusion.migration.settings import Compression
 from fusion.migration.wire import Path
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.migration import Compression
 
 #: Time between two updates, and the smallest change that is worth one.
 UPDATE_S, LEAST_CHANGE = 1.0, 0.01

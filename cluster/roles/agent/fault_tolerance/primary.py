@@ -32,7 +32,7 @@ from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import agent_pb2, storage_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
-from cluster.runtime.clock import rest_of_interval_s
+from cluster.runtime.clock import calendar_s, rest_of_interval_s
 from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.overhead import PRESENT
@@ -40,10 +40,10 @@ from fusion.availability.fault_tolerance.primary import EpochChange, Phase, Prim
 from fusion.availability.fault_tolerance.silence import CHECKS_PER_TIMEOUT, Silence
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
-from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.migration.precopy import SendRound
 from fusion.migration.wire import DEVICE_STATE_BYTES
-from fusion.vms.guest_faults.faults import GuestFault
+from fusion.settings.guest_faults import GuestFault
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.vms.states import VmState, vm_id
 
 log = Logger(__name__)
@@ -340,7 +340,9 @@ class Primary:
             guest=guest.packed(),
             ports=context.switches.export(vm),
             memory_origin=origin_to_message(context.host_group.memory_origin(host, vm)),
-            faulty_for_s=context.host_group.guest_faults.faulty_for_s(host, vm, self._clock.now()),
+            faulty_for_s=context.host_group.guest_faults.faulty_for_s(
+                host, vm, calendar_s(self._clock)
+            ),
             disk_waited_s=self.copy.disk_waited_s,
         )
 
@@ -414,6 +416,8 @@ class Primary:
         self._pauses.end()
         if phase is Phase.ALONE and self._context.copies.has(copy):
             with self._context.host_group.change() as fleet:
-                fleet.memories.keep(copy.host, copy.vm, self._rounds.ram, self._rounds.written_s)
+                fleet.memories.keep(
+                    copy.host, copy.vm, self._rounds.ram, self._rounds.counted_until_s
+                )
         self.state.change(phase, copy.epoch, reason)
         log.info("pair ended", pair=self.request.pair, vm=str(copy), phase=phase, reason=reason)

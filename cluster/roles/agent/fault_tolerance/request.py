@@ -9,9 +9,9 @@ from cluster.roles.agent.vms.starter import parse_vm_number, parse_vm_spec
 from cluster.rpc.convert import migration_from_message, pair_from_message
 from cluster.rpc.v1 import agent_pb2 as pb
 from fusion.availability.fault_tolerance.primary import Epochs
-from fusion.availability.fault_tolerance.settings import PairSettings, pair_violations
 from fusion.errors import InvalidInput
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.fault_tolerance import PairSettings, pair_violations
+from fusion.settings.migration import MigrationSettings
 from fusion.vms.rules import check
 
 

@@ -51,7 +51,7 @@ class DiskTimeouts:
         if 0.0 < timeout_s < waited_s and fleet.guest_faults.uses_disks(copy.host, copy.vm):
             fleet.guest_faults.time_out_disks(copy.host, copy.vm)
         _, boot = fleet.guest(copy.host, copy.vm)
-        arrived_s = fleet.now_s
+        arrived_s = self._clock.now()
         copy.disk_wait = DiskWait(boot, arrived_s, waited_s)
 
         def end_unless_checked() -> None:

@@ -6,7 +6,7 @@ from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.notices import DatedNotices
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from fusion.fleet.view import FleetView
-from fusion.vms.guest_faults.faults import STAYS_DOWN, GuestFaultResponse
+from fusion.settings.guest_faults import STAYS_DOWN, GuestFaultResponse
 
 #: Kind of the events.
 KIND = "vm.guest-fault"

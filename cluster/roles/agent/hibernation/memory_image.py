@@ -12,10 +12,10 @@ from cluster.rpc.v1.network_pb2 import PortCounters, VmPorts
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.memory.ram import PageBatch, ReceivedRam
 from fusion.hosts.memory.sharing import MemoryOrigin
-from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.migration.page_cost import cost_of
-from fusion.migration.settings import Compression
 from fusion.migration.wire import DEVICE_STATE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
+from fusion.settings.migration import Compression
 from fusion.spec import VmSpec
 from fusion.vms.states import vm_id
 

@@ -22,7 +22,7 @@ from cluster.runtime.network import Stubs
 from fusion.base.reasons import caused_by
 from fusion.errors import Refused
 from fusion.hosts.memory.ram import PageBatch
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 
 
 class MemoryImageWriter:

@@ -36,9 +36,5 @@ class HostBoots:
         """End the boots that are complete."""
         self._keep({each: until_s for each, until_s in self._until_s.items() if until_s > now_s})
 
-    def shorten(self, by_s: float) -> None:
-        """Let all boots end earlier."""
-        self._keep({each: until_s - by_s for each, until_s in self._until_s.items()})
-
     def _keep(self, until_s: dict[str, float]) -> None:
         self._until_s, self.next_s = until_s, min(until_s.values(), default=math.inf)

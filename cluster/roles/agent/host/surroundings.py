@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.hosts.chassis import chassis_of
 from fusion.networks.switching.config import NetworkConfig
-from fusion.networks.traffic.specification import NO_TRAFFIC, Traffic, TrafficIndex
+from fusion.settings.traffic import NO_TRAFFIC, Traffic, TrafficIndex
 from fusion.spec import SERVICE_PORT, ClusterSpec, Datacenter, IsolationResponse
 
 

@@ -9,7 +9,7 @@ from fusion.arrays import Ints
 from fusion.fleet.frames import MemoryUse
 from fusion.fleet.view import HOLDS, FleetView
 from fusion.hosts.memory.places import Mechanism
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.spec import HostSpec
 
 

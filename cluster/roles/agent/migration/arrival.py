@@ -16,8 +16,8 @@ from cluster.rpc.v1.network_pb2 import VmPorts
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.memory.ram import ReceivedRam
 from fusion.hosts.memory.sharing import MemoryOrigin
-from fusion.migration.settings import HANDOVER_S
-from fusion.vms.guest_faults.faults import GuestFault
+from fusion.settings.guest_faults import GuestFault
+from fusion.settings.migration import HANDOVER_S
 from fusion.vms.states import vm_number
 
 

@@ -20,6 +20,7 @@ from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
+from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.vms.states import vm_id
 
@@ -70,6 +71,11 @@ class IncomingMigration:
                 )
         with host_group.change() as fleet:
             fleet.migrations.expect(self.host, self.vm, self._spec)
+
+    def add_skip_conditions(self, conditions: SkipConditions) -> None:
+        self._timeout.add_skip_conditions(conditions)
+        if self.deciding is not None:
+            conditions.busy_with("a migration is being handed over")
 
     def drop(self, why: FusionError) -> None:
         """End the migration from outside, in any phase."""

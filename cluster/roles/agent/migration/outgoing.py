@@ -10,6 +10,7 @@ from cluster.roles.agent.migration.memory_digest import MemoryDigest
 from cluster.roles.agent.migration.progress import UNKNOWN_S, Phase, ProgressFeed
 from cluster.roles.agent.migration.request import MigrationRequest
 from cluster.roles.agent.migration.rounds import PrecopyRounds
+from cluster.roles.agent.migration.steady_part import MEASURED_S
 from cluster.roles.agent.migration.stream import PageStream, StreamBroken
 from cluster.roles.agent.migration.timeouts import silence_limit_s
 from cluster.roles.agent.vms.swapped_pages import read_swapped_pages
@@ -19,6 +20,7 @@ from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
+from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
 from fusion.migration.precopy import GiveUp, SendRound
@@ -53,6 +55,7 @@ class OutgoingMigration:
         self._rounds = PrecopyRounds(request, ram, context, self.progress, self._check_present)
         self._interruption = Interruption()
         self._paused_s: float | None = None
+        self._stream: PageStream | None = None
 
     def cancel(self) -> None:
         """Cancel the migration. Raises ``Refused`` if it has reached the hand-over, or its end."""
@@ -62,6 +65,18 @@ class OutgoingMigration:
                 f"{self._copy} to host {self.request.destination} has already started"
             )
         self._interruption.interrupt(Abandoned("it was cancelled"))
+
+    def add_skip_conditions(self, conditions: SkipConditions) -> None:
+        """Allow a skip of the steady part, if the guest writes its memory at a constant pace."""
+        left_s = self._rounds.skippable_s()
+        if not left_s or self._context.host_group.has_loads_that_vary(left_s, MEASURED_S):
+            conditions.busy_with("a migration is in progress")
+        elif self._stream is not None:
+            self._stream.timeout.add_skip_conditions(conditions)
+            conditions.expect("a migration is in progress", left_s)
+
+    def skip(self, skip: Skip) -> None:
+        self._rounds.skip(skip.lasting_s)
 
     async def run(self) -> None:
         """Migrate; the outcome is in ``progress``."""
@@ -93,9 +108,8 @@ class OutgoingMigration:
         except FusionError as failure:
             self._stay(str(failure))
             return
-        async with PageStream(
-            receive, request.destination, context.silence_s, self._clock
-        ) as stream:
+        self._stream = PageStream(receive, request.destination, context.silence_s, self._clock)
+        async with self._stream as stream:
             try:
                 with self._interruption:
                     bytes_s = await stream.offer(self._begin())
@@ -216,7 +230,7 @@ class OutgoingMigration:
             with self._context.host_group.change() as fleet:
                 fleet.migrations.end_migration(request.host, request.vm)
                 rounds = self._rounds
-                fleet.memories.keep(request.host, request.vm, rounds.ram, rounds.written_s)
+                fleet.memories.keep(request.host, request.vm, rounds.ram, rounds.counted_until_s)
             self._context.renewals.recheck()
         self._end(Phase.STAYED, self._copy.epoch, now_s, why)
 

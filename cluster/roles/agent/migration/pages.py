@@ -17,10 +17,10 @@ from fusion.errors import InvalidInput, Refused
 from fusion.hosts.memory import content
 from fusion.hosts.memory.layout import layout
 from fusion.hosts.memory.ram import PageBatch, ReceivedRam
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory
 from fusion.migration.page_cost import cost_of
-from fusion.migration.settings import Compression
 from fusion.migration.wire import Cost
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content, GuestMemory
+from fusion.settings.migration import Compression
 
 #: Pages in a message with data. Each message costs time of its own, while less of a larger one
 #: stays in the processor's cache during copies: 2 MiB are the fastest size.

@@ -8,7 +8,7 @@ from cluster.roles.agent.vms.starter import parse_vm_number, parse_vm_spec
 from cluster.rpc.convert import migration_from_message
 from cluster.rpc.v1 import agent_pb2 as pb
 from fusion.errors import InvalidInput
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import VmSpec
 
 

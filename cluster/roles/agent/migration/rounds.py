@@ -3,23 +3,27 @@
 from __future__ import annotations
 
 import math
+from bisect import bisect
 from collections.abc import Callable
+from functools import partial
 
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.packing_load import PackingLoad
 from cluster.roles.agent.migration.pages import PageWriter
 from cluster.roles.agent.migration.preparation import PagePreparation
-from cluster.roles.agent.migration.progress import ProgressFeed
+from cluster.roles.agent.migration.progress import UNKNOWN_S, ProgressFeed
 from cluster.roles.agent.migration.request import MigrationRequest
+from cluster.roles.agent.migration.steady_part import SteadyPart
 from cluster.roles.agent.migration.stream import PageStream
 from cluster.roles.agent.migration.timeouts import MESSAGE_S, PACKING_S
 from cluster.rpc.v1.migration_pb2 import Pages
+from cluster.runtime.clock import calendar_s
 from fusion.hosts.memory.ram import GuestRam, PageBatch
-from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.migration.forecast import Sent, path_of, rest, round_facts
 from fusion.migration.page_cost import cost_of
 from fusion.migration.precopy import Precopy, PrecopyStep, RoundFacts, SendRound
 from fusion.migration.wire import Cost, Path
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.storage.local_volumes import local_bytes
 
 #: Shortest interval for counting the writes of a guest: real messages may take less time.
@@ -69,9 +73,15 @@ class PrecopyRounds:
         self._rate_bytes_s = context.links.bytes_s[request.host]  # recent rate on the wire
         self._goodput_bytes_s = self._rate_bytes_s
         self._hog_bytes_s = 0.0  # writes beside the guest's profile, without a throttle
-        self.written_s = self._clock.now()  # the guest's writes are counted up to here
+        self._written_s = self._clock.now()  # the guest's writes are counted up to here
         self._forecast_due_s = -math.inf
         self._waited_s = 0.0  # in this round, while the link was free
+        self._steady: SteadyPart | None = None  # of the disks or the round under way
+
+    @property
+    def counted_until_s(self) -> float:
+        """Instant of the calendar up to which ``ram`` has the guest's writes."""
+        return self._written_s + self._clock.skipped_s
 
     def limit(self, bytes_s: float) -> None:
         """Limit the rate to the capacity of the destination's network."""
@@ -84,8 +94,8 @@ class PrecopyRounds:
         now_s = self._clock.now()
         pace = self._host_group.write_pace(self._request.host, self._request.vm)
         hog_bytes_s = self._host_group.hogged_bytes_s(self._request.host, self._request.vm)
-        self.ram.write(now_s - self.written_s, pace, hog_bytes_s)
-        self.written_s = now_s
+        self.ram.write(now_s - self._written_s, pace, hog_bytes_s)
+        self._written_s = now_s
         unthrottled = 1.0 - self._progress.throttle_share
         self._hog_bytes_s = hog_bytes_s / unthrottled
         return min(1.0, pace / unthrottled)
@@ -95,14 +105,22 @@ class PrecopyRounds:
         request, progress = self._request, self._progress
         total_bytes = 0 if request.to_copy else local_bytes(request.spec)
         most_bytes = max(self._best_path().rate_bytes_s * MESSAGE_S, PAGE_BYTES)
+        steady = self._steady = SteadyPart(
+            self._clock,
+            self._best_path().seconds,
+            lambda: Cost(wire_bytes=total_bytes - progress.disk_bytes),
+        )
         while size_bytes := round(min(total_bytes - progress.disk_bytes, most_bytes)):
             await stream.send(Pages(wire_bytes=size_bytes), ())
             paced_s = self._clock.now() + size_bytes / request.settings.stream_bytes_s
             await self._link.carry(request.migration, size_bytes)
             if (wait_s := paced_s - self._clock.now()) > _ROUNDING_S:
                 await self._clock.sleep(wait_s)
-            progress.disk_bytes += size_bytes
-            if self._clock.now() >= self.written_s + FORECAST_S:
+            steady.note(Cost(wire_bytes=size_bytes))
+            if paid_s := steady.take_paid_s():
+                size_bytes += round(paid_s * self._best_path().rate_bytes_s)
+            progress.disk_bytes = min(progress.disk_bytes + size_bytes, total_bytes)
+            if self._clock.now() >= self._written_s + FORECAST_S:
                 self.count_writes()
         if total_bytes:  # or the first round would measure the wait for the disks
             await self._end_round(stream)
@@ -110,9 +128,9 @@ class PrecopyRounds:
 
     async def send(self, stream: PageStream, due: PageBatch, step: SendRound) -> RoundFacts:
         """Send a round of the pages in ``due``; return its figures once all were acknowledged."""
-        began_s = self._clock.now()
+        began_s = calendar_s(self._clock)
         self._progress.round += 1
-        self._progress.begin_round(began_s, due.total_pages * PAGE_BYTES)
+        self._progress.begin_round(self._clock.now(), due.total_pages * PAGE_BYTES)
         self._progress.changed()
         skip_hot = self._request.settings.skip_hot
         sent, passed = Cost(), 0
@@ -120,17 +138,28 @@ class PrecopyRounds:
         if whole.packing_s:
             self._load.expect(whole.packing_s / self._best_path().seconds(whole, step.rate_bytes_s))
         preparation = self._prepare(whole)
-        for piece in due.split(self._pages_at_most(whole, step.rate_bytes_s)):
-            part = self.ram.without_hot(piece) if skip_hot else piece
-            sent += await self._send_part(stream, part, preparation, step.rate_bytes_s)
+        seconds = partial(self._best_path().seconds, rate_bytes_s=step.rate_bytes_s)
+        steady = SteadyPart(self._clock, seconds, lambda: self._cost(due.after(passed)))
+        self._steady = None if skip_hot else steady  # which pages are hot depends on the instant
+        pages_at_most = self._pages_at_most(whole, step.rate_bytes_s)
+        pieces = due.split(pages_at_most)
+        while (piece := next(pieces, None)) is not None:
+            part, waited_s = self.ram.without_hot(piece) if skip_hot else piece, self._waited_s
+            sent += (cost := await self._send_part(stream, part, preparation, step.rate_bytes_s))
             passed += piece.total_pages
+            steady.note(cost, self._waited_s - waited_s)
+            if paid_s := steady.take_paid_s():
+                paid = self._first_pages(due.after(passed), paid_s, seconds)
+                await self.send_paid(stream, paid, paid.total_pages)
+                sent, passed = sent + self._cost(paid), passed + paid.total_pages
+                pieces = due.after(passed).split(pages_at_most)
             self._check()
-            now_s = self._clock.now()
-            if now_s >= self.written_s + LEAST_STEP_S:
-                self._note(step, due, passed, Sent(now_s - began_s, sent), self.count_writes())
+            if self._clock.now() >= self._written_s + LEAST_STEP_S:
+                so_far = Sent(calendar_s(self._clock) - began_s, sent)
+                self._note(step, due, passed, so_far, self.count_writes())
         await self._end_round(stream)
         self.count_writes()
-        done = Sent(self._clock.now() - began_s, sent)
+        done = Sent(calendar_s(self._clock) - began_s, sent)
         self._measure_rate(step, done)
         return round_facts(done, self._cost(self.ram.left()), self._present_path())
 
@@ -178,6 +207,20 @@ class PrecopyRounds:
         self._counters.raw_bytes += cost.raw_bytes
         self._counters.wire_bytes += cost.wire_bytes
 
+    def skippable_s(self) -> float:
+        """Return the time that a simulation may skip from now on."""
+        return 0.0 if self._steady is None else self._steady.skippable_s()
+
+    def skip(self, lasting_s: float) -> None:
+        """Let ``lasting_s`` count, although the host's clock stands still."""
+        if self._steady is not None and self.skippable_s():
+            self._waited_s += self._steady.skip(lasting_s)
+        self._written_s -= lasting_s
+        self._forecast_due_s = -math.inf
+        self._progress.began_s -= lasting_s
+        if self._progress.ends_s != UNKNOWN_S:
+            self._progress.ends_s -= lasting_s
+
     def update_load(self) -> None:
         """Release processors that compression has not used lately."""
         self._load.packed(0.0)
@@ -188,6 +231,14 @@ class PrecopyRounds:
 
     def _cost(self, pages: PageBatch) -> Cost:
         return cost_of(pages, self._request.settings.compression)
+
+    def _first_pages(
+        self, due: PageBatch, within_s: float, seconds: Callable[[Cost], float]
+    ) -> PageBatch:
+        """Return the beginning of ``due`` that takes ``within_s``."""
+        counts = range(1, due.total_pages + 1)
+        pages = bisect(counts, within_s, key=lambda it: seconds(self._cost(next(due.split(it)))))
+        return next(due.split(max(pages, 1)), due)
 
     def _prepare(self, whole: Cost) -> PagePreparation:
         self._waited_s, threads = 0.0, self._request.settings.compression_threads
@@ -222,6 +273,7 @@ class PrecopyRounds:
         return cost
 
     async def _end_round(self, stream: PageStream) -> None:
+        self._steady = None
         await stream.end_round(self._progress.round)
         self._progress.checked_pages = stream.checked_pages
 

@@ -72,9 +72,11 @@ class AgentMigrations:
         return list(self._incoming.values())
 
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
-        """Refuse a skip during a migration, which goes on even if the VRM with its task is dead."""
-        if self._outgoing or self._incoming:
-            conditions.busy_with("a migration is in progress")
+        """Ask both ends: a migration goes on even if the VRM with its task is dead."""
+        for outgoing in self.outgoing:
+            outgoing.add_skip_conditions(conditions)
+        for incoming in self.incoming:
+            incoming.add_skip_conditions(conditions)
 
     # At the source
 

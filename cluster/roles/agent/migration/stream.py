@@ -44,7 +44,7 @@ class PageStream:
         self._receive = receive
         self._destination = destination
         self._silence_s = self._time_limit_s = silence_s
-        self._timeout = SharedTimeout(clock)
+        self.timeout = SharedTimeout(clock)
         self._clock = clock
         self._written_s = clock.now()
         self._call: Any = None
@@ -59,7 +59,7 @@ class PageStream:
     async def __aexit__(
         self, _: type[BaseException] | None, __: BaseException | None, ___: TracebackType | None
     ) -> None:
-        self._timeout.close()
+        self.timeout.close()
         self._call.cancel()
 
     async def offer(self, begin: pb.Begin) -> float:
@@ -124,7 +124,7 @@ class PageStream:
     async def _write(self, message: pb.Outgoing | bytes) -> None:
         self._written_s = self._clock.now()
         try:
-            with self._timeout.limit(self._time_limit_s):
+            with self.timeout.limit(self._time_limit_s):
                 await self._call.write(message)
         except TimeoutError:
             raise self._timed_out() from None
@@ -133,7 +133,7 @@ class PageStream:
 
     async def _read(self) -> pb.Incoming:
         try:
-            with self._timeout.limit(self._time_limit_s):
+            with self.timeout.limit(self._time_limit_s):
                 answer = await self._call.read()
         except TimeoutError:
             raise self._timed_out() from None

@@ -7,8 +7,9 @@ import math
 from types import TracebackType
 
 from cluster.runtime.clock import Clock, Timer
-from fusion.hosts.memory.spec import PAGE_BYTES
-from fusion.migration.settings import Compression, MigrationSettings
+from cluster.runtime.quiet import SkipConditions
+from fusion.settings.guest_memory import PAGE_BYTES
+from fusion.settings.migration import Compression, MigrationSettings
 
 #: The pages of one message occupy the link for about this long.
 MESSAGE_S = 0.1
@@ -54,6 +55,14 @@ class SharedTimeout:
         """Set the time limit of the next block."""
         self._limit_s = limit_s
         return self
+
+    def add_skip_conditions(self, conditions: SkipConditions) -> None:
+        """Let the timer be delayed for as long as the other side is responding."""
+        began_s = self._until_s - self._limit_s
+        if self._task is None or self._clock.now() - began_s <= MESSAGES * PACKING_S:
+            conditions.rescheduled.append(self)
+        else:
+            conditions.busy_with("a migration has stalled")
 
     def close(self) -> None:
         """Stop the timer after the last block."""

@@ -7,12 +7,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.rpc.v1 import network_pb2 as pb
-from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.shaping.bulk import BulkTraffic
 from fusion.networks.shaping.packet_cost import MIRROR, READER, SWITCHING
 from fusion.networks.shaping.ports import NEW, NO_COPIES, Copies, Port, PortState
 from fusion.networks.shaping.settings import UNSHAPED
 from fusion.networks.switching.config import Direction, Mirror, ToPort
+from fusion.settings.vnics import VnicKind
 
 #: Distance of the numbers of two VMs' ports: see ``fusion.networks.port_totals``.
 _CARDS = 16

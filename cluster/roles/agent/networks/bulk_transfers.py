@@ -17,7 +17,7 @@ from fusion.networks.shaping.bulk import BulkTraffic
 from fusion.networks.shaping.ports import ELSEWHERE, Flow, Offers
 from fusion.networks.shaping.published import NO_OFFERS, PeerOffers
 from fusion.networks.shaping.settings import LAST_PRIORITY, USUAL_WEIGHT
-from fusion.networks.traffic.specification import TransferSpec
+from fusion.settings.traffic import TransferSpec
 
 #: Longest pause between two requests for locations, in heartbeat intervals.
 _LONGEST_PAUSE = 32.0

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 import numpy as np
 
 from fusion.arrays import Floats, Ints, sums
-from fusion.hosts.devices.disks import CORES_PER_BYTE_S
+from fusion.settings.disk_devices import CORES_PER_BYTE_S
 
 #: Smaller changes of the work for disks, in cores or as a share, are left out.
 LEAST_CHANGE = 0.01

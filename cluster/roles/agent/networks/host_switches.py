@@ -87,6 +87,8 @@ class HostSwitches:
         self._attached: dict[int, _Attached] = {}  # by number of the VM
         self._numbers: dict[str, int] = {}  # of attached VMs, by name
         self._inactive: dict[int, None] = {}  # VMs whose ports do not work yet
+        #: Number of times that ports have begun or ended a wait for their activation.
+        self.late_changes = 0
         self._kept = 0  # number of VMs with ports after those without a host were removed
         self._arrived = _NEVER  # lowest revision of ports that came during a request
         # By VM and TCP port, until anything changes.
@@ -278,6 +280,7 @@ class HostSwitches:
 
     def set_active(self, vm: int, *, active: bool) -> None:
         """Let the ports of a VM work, or not yet. No effect if it has left."""
+        self.late_changes += 1
         self._inactive.pop(vm, None)
         if not active and vm in self._attached:
             self._inactive[vm] = None

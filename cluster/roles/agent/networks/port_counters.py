@@ -12,6 +12,7 @@ from cluster.rpc import figures
 from cluster.rpc.port_counters import counters_from_message, counters_to_message
 from cluster.rpc.v1 import network_pb2, registry_pb2
 from cluster.runtime.hooks import Event
+from cluster.runtime.quiet import SkipConditions
 from fusion.arrays import Bools, Floats, Ints, some
 from fusion.networks.port_totals import (
     BEATS_OF_MANY,
@@ -167,6 +168,31 @@ class PortCounters(NetworkPart):
         self._kept = len(self._ports.keys)
         there = {*here.tolist()}
         self.refused = {key: count for key, count in self.refused.items() if key[0] in there}
+
+    # Skipped time
+
+    def add_skip_conditions(self, conditions: SkipConditions) -> None:
+        if len(self._ports.keys) > MANY_PORTS:
+            conditions.intervals_s.add(BEATS_OF_MANY * self._context.interval_s)
+
+    def read(self) -> list[float]:
+        """Return the totals without bulk traffic, as ``RoutineCounters``."""
+        if not len(self._ports.keys):
+            return []
+        totals, bulk = self._ports.values[:COLUMNS].copy(), self._ports.values[_BULK]
+        totals[:4] -= np.concatenate((bulk, bulk / PACKET_BYTES))
+        values: list[float] = totals.ravel().tolist()
+        return values
+
+    def grow(self, by: Sequence[float]) -> None:
+        more = np.round(by).reshape(COLUMNS, -1 if by else 0)
+        self._ports.values[:COLUMNS] += more
+        self._change(more.any(axis=0).nonzero()[0])
+
+    def add_skipped_bulk(self, vm: Ints, vnic: Ints, carried_bytes: Floats) -> None:
+        """Add the bytes ``[2, M]`` that ports have sent and received in skipped time."""
+        amounts = np.concatenate((carried_bytes, carried_bytes / PACKET_BYTES))
+        self._change(self._ports.add(keys_of(vm, vnic), amounts))
 
     # State that goes with VMs
 

@@ -12,9 +12,9 @@ from cluster.roles.agent.host.notices import NoticeQueue
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import FreezeCause
 from cluster.rpc.v1 import common_pb2, registry_pb2
-from cluster.runtime.clock import Clock
+from cluster.runtime.clock import Clock, calendar_s
 from fusion.fleet.guest_faults import FleetGuestFaults
-from fusion.vms.guest_faults.faults import GuestFault
+from fusion.settings.guest_faults import GuestFault
 
 #: Of a VM that is frozen for several reasons, the lease is reported: it matters to other hosts.
 _CAUSES = (
@@ -121,7 +121,7 @@ class ReportDetails:
         for host, vm, fault in faulty:
             request.vms.faulty_vm.append(vm)
             request.vms.guest_fault.append(fault)
-            age_s = self._guest_faults.faulty_for_s(host, vm, self._clock.now())
+            age_s = self._guest_faults.faulty_for_s(host, vm, calendar_s(self._clock))
             request.vms.faulty_for_s.append(age_s)
         request.vms.hogging_vm[:], request.vms.hog_bytes_s[:] = hogs, hogs.values()
         return last

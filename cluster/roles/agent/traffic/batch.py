@@ -15,7 +15,7 @@ from cluster.roles.agent.vms.vm_copy import VmCopy
 from fusion.arrays import Bools, Floats, Ints, places
 from fusion.networks.switching.ports import Port
 from fusion.networks.switching.trace import Reason
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 
 @dataclass(slots=True, eq=False)

@@ -15,7 +15,7 @@ from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 
 class Version(NamedTuple):

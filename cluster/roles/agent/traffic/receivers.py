@@ -18,7 +18,7 @@ from cluster.runtime.hooks import Event
 from fusion.arrays import Codes, Floats, Ints, places
 from fusion.errors import InvalidInput
 from fusion.networks.switching.ports import Port
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 #: Messages whose rows are known. Each interval of each process repeats its own.
 _MOST = 64

@@ -19,8 +19,8 @@ from cluster.rpc.v1 import volume_audit_pb2 as pb
 from cluster.rpc.v1.volume_audit_pb2_grpc import HostVolumesServicer
 from cluster.runtime.log import Logger
 from fusion.errors import Refused
+from fusion.settings.disk_loads import NO_QOS
 from fusion.spec import VolumeSpec
-from fusion.storage.load_spec import NO_QOS
 from fusion.storage.volume_audit import digest
 
 log = Logger(__name__)

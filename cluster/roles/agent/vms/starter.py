@@ -131,9 +131,7 @@ class DomainStarter:
                     raise one
                 if one.vm in opened.refused:
                     raise Refused(f"VM {domain.vm} cannot start: {opened.refused[one.vm]}")
-                self._make_domain(fleet, host, one, domain.seed, opened.until_s[one.vm])
-                if domain.waives_needs:
-                    fleet.guest_faults.waive_needs(host, one.vm)
+                self._make_domain(fleet, host, one, domain, opened.until_s[one.vm])
                 self._switches.attach(host, one.vm, one.spec.name, domain.ports)
             except FusionError as refusal:
                 silent = opened.silent.get(one.vm) if isinstance(one, WantedVm) else None
@@ -153,13 +151,13 @@ class DomainStarter:
         return reply
 
     def _make_domain(
-        self, fleet: Fleet, host: str, one: WantedVm, seed: int, until_s: dict[str, float]
+        self, fleet: Fleet, host: str, one: WantedVm, domain: pb.Domain, until_s: dict[str, float]
     ) -> None:
         copy = VmCopy(host, one.vm, one.spec.name, one.epoch, one.spec.volumes, until_s=until_s)
         if not copy.leased(now_s := self._clock.now()):
             arrays = " and ".join(copy.ended(now_s))
             raise Refused(f"{copy} can't start: its lease on {arrays} expired first")
-        fleet.start(host, one.vm, one.spec, seed)
+        fleet.start(host, one.vm, one.spec, domain.seed, skips_boot=domain.skips_boot)
         self._copies.add(copy)
 
 

@@ -15,12 +15,12 @@ from cluster.runtime.clock import Clock, calendar_s
 from cluster.runtime.hooks import Event
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import SkipConditions
+from fusion.base.volume_id import VolumeId
 from fusion.spec import ArraySpec
 from fusion.storage.layers import chain
 from fusion.storage.pool_spec import Condition, Departure, PoolState, volume_key, worst
 from fusion.storage.replication import Pool
 from fusion.storage.silence import RENEWAL_GRACE, Silence
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Volume, Volumes
 
 log = Logger(__name__)

@@ -105,8 +105,10 @@ class ArrayClient(ArrayCalls[storage_pb2_grpc.StorageArrayStub]):
         request = storage_pb2.ReadHeartbeatsRequest()
         return await self._call(array, lambda stub: stub.ReadHeartbeats, request)
 
-    async def datastores(self, array: str) -> storage_pb2.ListDatastoresReply:
-        request = storage_pb2.ListDatastoresRequest()
+    async def datastores(
+        self, array: str, names: Sequence[str] = ()
+    ) -> storage_pb2.ListDatastoresReply:
+        request = storage_pb2.ListDatastoresRequest(names=names)
         return await self._call(array, lambda stub: stub.ListDatastores, request)
 
     async def _call[Reply](

@@ -13,7 +13,7 @@ from cluster.roles.vrm.agents.storage_alarms import StorageAlarms
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.tasks.events import Severity
-from cluster.rpc.columns import check_numbers
+from cluster.rpc.columns import check_lengths, check_numbers
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import registry_pb2, registry_pb2_grpc
 from cluster.runtime.log import Logger
@@ -57,6 +57,7 @@ class Registry(registry_pb2_grpc.RegistryServicer):
     @unary
     async def Register(self, request: registry_pb2.RegisterRequest) -> registry_pb2.RegisterReply:
         check_columns(len(request.hosts), request.vms)
+        check_lengths(len(request.vms.vm_number), request.vms.epoch)
         check_numbers("sequence", [request.sequence])
         check_numbers("hosts.incarnation", [entry.incarnation for entry in request.hosts])
         hosts = [self.core.inventory.recorded_host(entry.spec.name) for entry in request.hosts]

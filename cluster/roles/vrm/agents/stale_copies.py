@@ -43,14 +43,11 @@ class StaleCopies:
     def detect(self, hosts: Sequence[Host | None], rows: registry_pb2.VmRows) -> None:
         """Find the stale copies among ``rows`` of a registration of ``hosts``.
 
-        ``None`` stands for a host to ignore. Older agents send no epochs: their copies count as
-        current.
+        ``None`` stands for a host to ignore.
         """
         for host in hosts:
             if host is not None:
                 self._stale.pop(host, None)
-        if not rows.epoch:
-            return
         figures = self.core.inventory.vm_figures
         number, epoch = integers(rows.vm_number), integers(rows.epoch)
         known = figures.known(number)

@@ -13,8 +13,9 @@ from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
 from fusion.policy.active_standby import ACTIVE
 
-#: Heartbeat intervals between two checks of the nodes.
-EVERY = 6.0
+#: Heartbeat intervals between two checks of the nodes. It divides the period of other routine work,
+#: so that skips of quiet time don't come any later.
+EVERY = 5.0
 
 
 class WitnessWatch:
@@ -27,12 +28,14 @@ class WitnessWatch:
         self._alarm = ObjectAlarm(core, "witness.away")
         #: Pairs in which no node serves, and the standby lacks the witness for a takeover.
         self.blocked: set[str] = set()
+        self._every_s = EVERY * core.interval_s
+        core.hooks.add_skip_conditions.follow(lambda it: it.intervals_s.add(self._every_s))
 
     async def run(self) -> None:
         clock = self._core.clock
         asked_s = clock.now()
         while True:
-            await clock.sleep(rest_of_interval_s(clock, asked_s, EVERY * self._core.interval_s))
+            await clock.sleep(rest_of_interval_s(clock, asked_s, self._every_s))
             asked_s = clock.now()
             found = await asyncio.gather(*map(self._lacks_witness, self._pairs))
             self._alarm.update(

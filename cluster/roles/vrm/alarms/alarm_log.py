@@ -77,9 +77,11 @@ class AlarmLog:
         self._clock = clock
         self._changed = Broadcast()
         self._active: dict[str, dict[str, AlarmRecord]] = {}  # by name, then by object
+        self._by_serial: dict[int, AlarmRecord] = {}  # the active ones
         self._table = Table(store, "alarms", AlarmRecord)
         for record in self._table.read("WHERE cleared_s IS NULL"):
             self._active.setdefault(record.name, {})[record.object] = record
+            self._by_serial[record.serial] = record
         # The latest changes are always kept, so no number is used twice.
         ((self.revision,),) = store.read("SELECT ifnull(max(revision), 0) FROM alarms")
 
@@ -121,6 +123,7 @@ class AlarmLog:
             )
             if alarm.cleared_by:
                 self._active.setdefault(alarm.name, {})[about.key] = record
+                self._by_serial[record.serial] = record
             else:
                 record.cleared_s = now_s
         else:
@@ -183,7 +186,7 @@ class AlarmLog:
 
     def find(self, serials: Iterable[int]) -> list[AlarmRecord]:
         """Return alarms by their numbers. Raises ``NotFound``."""
-        active = {each.serial: each for each in self.all_active()}
+        active = self._by_serial
         return [active.get(serial) or self._stored(serial) for serial in dict.fromkeys(serials)]
 
     def select(
@@ -230,6 +233,7 @@ class AlarmLog:
 
     def _clear(self, record: AlarmRecord, now_s: float, by: str) -> None:
         del self._active[record.name][record.object]
+        del self._by_serial[record.serial]
         record.cleared_s = record.updated_s = now_s
         record.cleared_by = by
         self._write(record)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -11,8 +13,13 @@ from cluster.roles.vrm.alarms.threshold_table import ThresholdTable
 from cluster.roles.vrm.alarms.usage_columns import UsageColumn, UsageColumns
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.events import Severity
+from cluster.runtime.quiet import Skip
+from fusion.arrays import some
 from fusion.availability.alarm_rules.thresholds import NONE, Levels, Threshold, confirmed, levels_of
 from fusion.availability.alarms import ALARMS, Level
+
+if TYPE_CHECKING:
+    from fusion.fleet.view import FleetView
 
 #: Time between two scans; alarms begin and end when two in turn agree.
 EVERY_S = 15.0
@@ -28,20 +35,39 @@ class ThresholdScan:
 
     def __post_init__(self) -> None:
         self._usage = UsageColumns(self.core.inventory)
-        self._every_s = max(EVERY_S, self.core.interval_s)
+        self.every_s = max(EVERY_S, self.core.interval_s)
+        #: Instant of the next scan.
+        self.due_s = self.core.clock.now() + self.every_s
+        #: Whether the last scan has found something that the next one has to confirm.
+        self.is_undecided = False
         self._last: dict[str, Levels] = {}  # findings of the last scan
         self.core.hooks.add_skip_conditions.follow(
-            lambda conditions: conditions.intervals_s.add(self._every_s)
+            lambda conditions: conditions.intervals_s.add(self.every_s)
         )
+        self.core.hooks.skip.follow(self._skip)
+        self.core.published.show(self)
 
     async def run(self) -> None:
         """Scan until cancelled."""
         while True:
-            await self.core.clock.sleep(self._every_s)
+            self.due_s = self.core.clock.now() + self.every_s
+            await self.core.clock.sleep(self.every_s)
             self.scan()
             self.core.hooks.check_conditions()
 
+    def _skip(self, skip: Skip) -> None:
+        self.due_s += skip.lasting_s
+
+    def take_loads(self, views: Sequence[FleetView]) -> None:
+        """Take CPU loads straight from the hosts, which send no reports in skipped time."""
+        inventory = self.core.inventory
+        for view in views:
+            hosts = map(inventory.known_host, view.hosts.names)
+            rows = [host.row if host is not None and host.reachable else None for host in hosts]
+            inventory.usage.take_view(view, rows, inventory.vm_figures.host_row)
+
     def scan(self) -> None:
+        self.is_undecided = False
         for name, threshold in self.thresholds.all().items():
             if threshold.used or self.log.active(name):
                 self._apply(name, threshold, self._usage.read(name))
@@ -60,6 +86,7 @@ class ThresholdScan:
         self._last[name] = now
         last = np.concatenate([last, before[len(last) :]])  # objects are only ever added
         levels = confirmed(now, last, before)
+        self.is_undecided |= some(levels != now)
         changed = np.flatnonzero(levels != before)
         if not len(changed):
             return

@@ -24,7 +24,10 @@ class AnnotationsService(annotations_pb2_grpc.AnnotationsServicer):
     async def ListAnnotations(
         self, request: pb.ListAnnotationsRequest
     ) -> pb.ListAnnotationsResponse:
-        found = self._book.starting_with(request.prefix)
+        book = self._book
+        found = (
+            book.of_object(request.object) if request.object else book.starting_with(request.prefix)
+        )
         return pb.ListAnnotationsResponse(annotations=found)
 
     @unary

@@ -26,10 +26,12 @@ class AnnotationStore:
     def starting_with(self, prefix: str) -> list[pb.Annotation]:
         return [one for name, one in self._all.items() if name.startswith(prefix)]
 
+    def of_object(self, name: str) -> list[pb.Annotation]:
+        return [self._all[name]] if name in self._all else []
+
     def text_of(self, name: str, label: str) -> str:
         """Return the value of a ``label`` of the object ``name``; empty without one."""
-        found = self._all.get(name)
-        labels = found.labels if found is not None else ()
+        labels = (one for found in self.of_object(name) for one in found.labels)
         return next((one.value for one in labels if one.name == label), "")
 
     def forget(self, name: str) -> None:

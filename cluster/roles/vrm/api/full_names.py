@@ -41,6 +41,7 @@ class FullNames:
         self._inventory = inventory
         self._hosts_of: object = None  # the datacenter for which ``_hosts`` was made
         self._hosts: HostNames | None = None
+        self._datastores = self._parties = HostNames()
         self._by_field: Mapping[str, Complete] = {
             **dict.fromkeys(_HOSTS.split(), self._of_hosts),
             **dict.fromkeys(_DATASTORES.split(), self._of_datastores),
@@ -103,19 +104,12 @@ class FullNames:
         return patterns if hosts is None else hosts.resolve(patterns)
 
     def _of_datastores(self, names: Sequence[str]) -> Sequence[str]:
-        hosts = self._hosts_with_domains()
-        if hosts is None:
+        if self._hosts_with_domains() is None:
             return names
-        arrays = self._inventory.datacenter.arrays
-        datastores = hosts.among(store.name for array in arrays for store in array.datastores)
-        return [datastores.full_name(name) for name in names]
+        return [self._datastores.full_name(name) for name in names]
 
     def _of_parties(self, patterns: Sequence[str]) -> Sequence[str]:
-        hosts = self._hosts_with_domains()
-        if hosts is None:
-            return patterns
-        arrays = [array.name for array in self._inventory.datacenter.arrays]
-        return hosts.among([*hosts.names, *arrays, VRM, ARBITER, GATEWAY]).resolve(patterns)
+        return patterns if self._hosts_with_domains() is None else self._parties.resolve(patterns)
 
     def _of_anything(self, names: Sequence[str]) -> Sequence[str]:
         """Complete a name that may be that of a VM or a cluster too, which then comes first."""
@@ -130,6 +124,11 @@ class FullNames:
             names = [host.name for host in self._inventory.present_hosts]
             self._hosts = HostNames(names) if any(map(domain_of, names)) else None
             self._hosts_of = self._inventory.datacenter
+            if hosts := self._hosts:
+                arrays = self._inventory.datacenter.arrays
+                self._datastores = hosts.among(it.name for each in arrays for it in each.datastores)
+                others = [*(array.name for array in arrays), VRM, ARBITER, GATEWAY]
+                self._parties = hosts.among([*names, *others])
         return self._hosts
 
 

@@ -27,7 +27,7 @@ from cluster.roles.vrm.volumes.copies import VolumeCopies
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from fusion.hosts.states import HostState
-from fusion.policy.balancing.settings import Rule
+from fusion.settings.balancing import Rule
 from fusion.spec import ClusterSpec, VmSpec
 from fusion.storage.local_copies import FROM_COPY
 from fusion.storage.local_volumes import is_all_local

@@ -20,8 +20,8 @@ that no repetition can arrive between the lookup of the ID and the start of the 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
-from dataclasses import replace
+from collections.abc import AsyncIterator, Callable, Sequence
+from itertools import chain
 from typing import Any, Literal
 
 from google.protobuf.field_mask_pb2 import FieldMask
@@ -30,6 +30,7 @@ from cluster.roles.vrm import messages
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.alarms.alarm_log import AlarmLog
 from cluster.roles.vrm.api.host_memory import HostMemoryClient
+from cluster.roles.vrm.api.object_counts import ObjectCounts
 from cluster.roles.vrm.api.shared_memory import SharedMemoryClient
 from cluster.roles.vrm.api.vm_lists import VmLists
 from cluster.roles.vrm.api.vm_loads import add_loads
@@ -47,18 +48,15 @@ from cluster.roles.vrm.services.service import ServicesService
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.configuration import VmConfiguration, kind_of
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
-from cluster.roles.vrm.vms.merged_spec import with_memory_profile
+from cluster.roles.vrm.vms.merged_spec import new_vm_spec
 from cluster.roles.vrm.waits.service import WaitsService
-from cluster.rpc import convert, field_mask
+from cluster.rpc import field_mask
 from cluster.rpc.enumerations import Members
 from cluster.rpc.errors import streaming, unary
 from cluster.rpc.host_changes import change_from_message
 from cluster.rpc.v1 import agent_pb2, common_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.rpc.waits import wait_to_message
 from fusion.errors import FusionError, InvalidInput, NotFound
-from fusion.hosts.memory.spec import FileProfile
-from fusion.spec import VmSpec
-from fusion.vms.guest_faults.faults import GuestFaultResponse
 from fusion.vms.states import VmState
 
 # Values of enumerations in requests. An unknown one raises ``InvalidInput`` that names the field.
@@ -108,8 +106,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         shared_memory: SharedMemoryClient,
         host_memory: HostMemoryClient,
         vm_lists: VmLists,
-        on_guest_fault: GuestFaultResponse,
-        memory_profiles: tuple[FileProfile, ...],
+        counts: ObjectCounts,
     ) -> None:
         #: Clock, logs and hooks of the VRM. Through hooks, optional parts answer questions.
         self._core = core
@@ -144,10 +141,8 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         self._host_memory = host_memory
         #: Selects VMs for lists, and converts them to messages.
         self._vm_lists = vm_lists
-        #: Response to a hung or crashed guest, for new VMs whose request names none.
-        self._on_guest_fault = on_guest_fault
-        #: Profiles of guest memory from the datacenter file, which new VMs can name.
-        self._memory_profiles = memory_profiles
+        #: Counts objects, and checks names, without listing them.
+        self._counts = counts
         #: Log of alarms. Only its revision is read here.
         self._alarms = core.published.part(AlarmLog)
         #: Serves the *waits*, which explain why VMs are down, and reports if they are outdated.
@@ -210,6 +205,10 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         return answer
 
     @unary
+    async def CountObjects(self, request: vrm_pb2.CountObjectsQuery) -> vrm_pb2.CountObjectsAnswer:
+        return vrm_pb2.CountObjectsAnswer(count=self._counts.count(request))
+
+    @unary
     async def ListClusters(self, request: vrm_pb2.ListClustersRequest) -> vrm_pb2.ListClustersReply:
         return vrm_pb2.ListClustersReply(clusters=self._clusters(list(request.names)))
 
@@ -218,6 +217,8 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         hosts: list[Host] = self._inventory.present_hosts
         if request.names:
             hosts = [self._inventory.host(name) for name in request.names]
+        elif request.cluster:
+            hosts = self._inventory.hosts_of(request.cluster)
         if request.cluster:
             cluster = self._inventory.cluster(request.cluster).name
             hosts = [host for host in hosts if host.spec.cluster == cluster]
@@ -262,22 +263,13 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
             "vm.create",
             request.spec.name,
             lambda: self._lifecycle.create(
-                self._new_spec(request.spec),
+                new_vm_spec(request.spec, self._inventory.datacenter),
                 request.start,
                 request.request_id,
                 without_volumes=request.without_volumes,
                 definition=request.definition,
             ),
         )
-
-    def _new_spec(self, message: common_pb2.VmSpec) -> VmSpec:
-        """Return the specification of a new VM, with what it takes from the datacenter file."""
-        spec = convert.vm_from_message(message)
-        if message.memory_profile:
-            spec = with_memory_profile(spec, message.memory_profile, self._memory_profiles)
-        # One response has the number 0, which only the flag tells from a field that was left out.
-        names_response = message.on_guest_fault or message.on_guest_fault_given
-        return spec if names_response else replace(spec, on_guest_fault=self._on_guest_fault)
 
     @unary
     async def StartVm(self, request: vrm_pb2.VmOrder) -> vrm_pb2.Task:
@@ -554,29 +546,27 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
                 raise NotFound(f"datastore {name!r} not found; available: {known}")
         wanted = request.names or list(self._arrays.array_of)
         arrays = list(dict.fromkeys(self._arrays.array_of[name] for name in wanted))
-        by_array = await asyncio.gather(*(self._datastores_of(array) for array in arrays))
-        return vrm_pb2.ListDatastoresAnswer(
-            datastores=[each for of_array in by_array for each in of_array if each.name in wanted]
-        )
+        asked = (self._datastores_of(array, request.names) for array in arrays)
+        by_array = await asyncio.gather(*asked)
+        return vrm_pb2.ListDatastoresAnswer(datastores=chain.from_iterable(by_array))
 
-    async def _datastores_of(self, array: str) -> list[vrm_pb2.Datastore]:
+    async def _datastores_of(self, array: str, names: Sequence[str]) -> list[vrm_pb2.Datastore]:
         """Return the datastores of an array; from the VRM's records alone if it does not answer."""
         try:
-            reply = await self._arrays.datastores(array)
+            reply = await self._arrays.datastores(array, names)
         except FusionError:
             reply = None
         catalog = self._arrays.catalog
         return messages.datastore_answers(
-            catalog.arrays[array], reply, catalog.closed, self._inventory.datacenter
+            catalog.arrays[array], reply, catalog.closed, self._inventory.datacenter, names
         )
 
     # Tasks and events
 
     @unary
     async def ListTasks(self, request: vrm_pb2.ListTasksQuery) -> vrm_pb2.ListTasksAnswer:
-        tasks = self._tasks.changed_after(request.after_change)
-        if request.ids:
-            tasks = [self._tasks.find(identity) for identity in request.ids]
+        named = [self._tasks.find(identity) for identity in request.ids]
+        tasks = named or self._tasks.changed_after(request.after_change)
         return vrm_pb2.ListTasksAnswer(
             tasks=[messages.task_answer(task) for task in tasks], changes=self._tasks.changes
         )

@@ -123,17 +123,23 @@ class VmLists:
                 messages.add_use(answer.vms[first:], messages.vm_use(self.core.inventory, some))
 
     def _selected(self, query: vrm_pb2.ListVmsQuery) -> list[Vm]:
-        vms: list[Vm] = list(self.core.inventory.vms.values())
+        inventory = self.core.inventory
         if query.vms:
-            vms = [self.core.inventory.vm(name) for name in query.vms]
+            vms = [inventory.vm(name) for name in query.vms]
+        elif query.cluster:
+            vms = inventory.vms_of(query.cluster)
+        elif query.host:
+            vms = inventory.vms_on(inventory.host(query.host))
+        else:
+            vms = list(inventory.vms.values())
         if query.cluster:
-            cluster = self.core.inventory.cluster(query.cluster).name
+            cluster = inventory.cluster(query.cluster).name
             vms = [vm for vm in vms if vm.spec.cluster == cluster]
         if query.host:
-            host = self.core.inventory.host(query.host)
+            host = inventory.host(query.host)
             vms = [vm for vm in vms if vm.host is host]
         if query.last_hosts:
-            last_hosts = {self.core.inventory.host(name).name for name in query.last_hosts}
+            last_hosts = {inventory.host(name).name for name in query.last_hosts}
             vms = [vm for vm in vms if vm.host is None and vm.last_host in last_hosts]
         if label := query.without_label:
             vms = [vm for vm in vms if not vm.spec.labels or label not in dict(vm.spec.labels)]

@@ -8,6 +8,7 @@ from cluster.roles.vrm.agents.host_notices import HostNotices
 from cluster.roles.vrm.agents.registry import Registry
 from cluster.roles.vrm.agents.reports import Reports
 from cluster.roles.vrm.api.host_memory import HostMemoryClient
+from cluster.roles.vrm.api.object_counts import ObjectCounts
 from cluster.roles.vrm.api.service import VrmService
 from cluster.roles.vrm.api.shared_memory import SharedMemoryClient
 from cluster.roles.vrm.api.vm_lists import VmLists
@@ -24,8 +25,9 @@ from cluster.roles.vrm.vms.lifetimes import VmLifetimes
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.network import Network
 from cluster.runtime.role import Endpoint
+from cluster.runtime.routine_counters import Attributes, Entries
 from cluster.telemetry.metrics.vrm import Lateness, heartbeat_lateness
-from fusion.availability.platforms import NO_PLATFORM
+from fusion.settings.platforms import NO_PLATFORM
 from fusion.spec import LaunchedDatacenter
 
 
@@ -68,6 +70,10 @@ def build_registry(
     text = "Longest heartbeat delay since the VRM started (emulated seconds)"
     published.gauge("fusion_vrm_heartbeat_lateness_max_seconds", text, lambda: lateness.max_s)
     published.metrics(lateness.read, heartbeat_lateness)
+    counters = Entries(lateness.counts), Attributes(lateness, "sum_s")
+    core.hooks.add_routine_counters.follow(
+        lambda found: found.extend((*counters, Attributes(registry, "reports_total")))
+    )
     return registry
 
 
@@ -108,8 +114,9 @@ def build_service(
         shared_memory=shared_memory,
         host_memory=HostMemoryClient(network, limit_s=core.interval_s),
         vm_lists=VmLists(core, compute.networks, clones.template_log, shared_memory),
-        on_guest_fault=datacenter.on_guest_fault,
-        memory_profiles=datacenter.memory_profiles,
+        counts=ObjectCounts(
+            core, compute.placer.rules, clones.template_log, compute.networks.switch
+        ),
     )
 
 
@@ -125,7 +132,6 @@ def build_launch(
         volumes=compute.vms.volumes,
         launching=compute.placer.rules.launching,
     )
-    core.launch = deployment
     resume = DatacenterResume(core, name, vms=compute.vms, availability=compute.availability)
     core.resume = resume
     if resume.is_new or resume.under_way:

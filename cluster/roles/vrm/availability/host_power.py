@@ -15,7 +15,6 @@ from cluster.roles.vrm.inventory.failover_log import FailoverCause
 from cluster.roles.vrm.inventory.records import Desired, Host
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
-from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.errors import error_of
 from cluster.runtime.power import Power
 from cluster.runtime.quiet import SkipConditions
@@ -26,6 +25,9 @@ from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
 #: its boot time, and one that was on before a restart of the VRM to register again.
 BOOT_INTERVALS = 60
 RETURN_INTERVALS = 10
+
+#: Heartbeat intervals between two checks that a booting host still has power.
+_CHECK_INTERVALS = 5
 
 #: Kinds of the tasks that do nothing else while their host boots.
 _BOOTING = "host.power-on", "host.reboot", "host.add"
@@ -49,18 +51,15 @@ class HostPower:
         self._ready = defaultdict[str, Broadcast](Broadcast)
         self._boots: list[tuple[str, float]] = []  # awaited hosts, each with the end of the wait
         self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
-        self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
-
-    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
-        booting = {host for host, _ in self._boots}
-        under_way = self.core.tasks.under_way()
-        tasks.update(it for it in under_way if it.kind in _BOOTING and it.entity in booting)
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
-        every_s = RETURN_INTERVALS * self.core.interval_s  # between two checks of the power
-        for _, until_s in self._boots:
+        every_s = _CHECK_INTERVALS * self.core.interval_s
+        for host, until_s in self._boots:
+            under_way = self.core.tasks.under_way()
+            tasks = (it for it in under_way if it.kind in _BOOTING and it.entity == host)
+            left_s = until_s - every_s - self.core.clock.now()
             conditions.intervals_s.add(every_s)
-            conditions.expect("a host is booting", until_s - every_s - self.core.clock.now())
+            conditions.expect("a host is booting", left_s, *tasks)
 
     def notify_ready(self, host: Host) -> None:
         """Wake all that wait for ``host``, which accepts requests now."""
@@ -119,7 +118,7 @@ class HostPower:
     async def _boot(self, host: Host, incarnation: int, until_s: float) -> str:
         """Wait until ``host`` has booted; return the reason if it does not."""
         while (left_s := until_s - self.core.clock.now()) > 0:
-            limit_s = min(left_s, RETURN_INTERVALS * self.core.interval_s)
+            limit_s = min(left_s, _CHECK_INTERVALS * self.core.interval_s)
             if await self._ready_within(host, limit_s, incarnation):
                 return ""
             if incarnation <= host.ended:

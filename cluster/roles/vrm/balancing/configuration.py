@@ -13,7 +13,7 @@ from cluster.rpc import balancing
 from cluster.rpc.v1 import balancing_pb2
 from cluster.runtime.policies.interface import CustomPolicies
 from fusion.errors import InvalidInput
-from fusion.policy.balancing.settings import interval_fault
+from fusion.settings.balancing import interval_fault
 from fusion.spec import ClusterSpec
 
 

@@ -26,8 +26,8 @@ from fusion.policy.balancing.packaged import remembers_nothing
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.rest import lasting_result
 from fusion.policy.balancing.result import PlanResult, result_of
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.state import ClusterState, Plan, joined
+from fusion.settings.balancing import Automation
 from fusion.spec import ClusterSpec
 from fusion.vms.guest.expected import load_range
 from fusion.vms.states import VmState
@@ -80,11 +80,12 @@ class Rehearsal:
         Those of the lead are among them, since the inventory then still has loads of another time.
         """
         current, history = self._current, self._balancer.histories[self._cluster.name]
-        passed_s = deque[float](maxlen=MOST_KEPT)
+        passed_s, plans = deque[float](maxlen=MOST_KEPT), 0
         for at_s in self._instants_s(skip.at_s + skip.lasting_s + self._lead_s - ROUNDING_S):
             passed_s.append(at_s)
             if self._is_due(at_s, current.next_s) and self._makes_plans:
                 current.planned_s, current.next_s = at_s, at_s + self._cluster.balancing.interval_s
+                plans += 1
         if not passed_s:
             return
         history.skip(passed_s[0] - current.sample_s)
@@ -94,7 +95,9 @@ class Rehearsal:
             history.sample_hosts_ahead(self._loads, self._now_s, batch_s, self._every_s)
         for at_s in self._sampled(history, iter(instants_s[-REMEMBERED:]), AT_ONCE):
             if at_s == current.planned_s:
-                _, current.plan = self._plan(history, at_s)
+                state, current.plan = self._plan(history, at_s)
+                if (result := result_of(state, current.plan)) is not None:
+                    self._balancer.watch.plans[self._cluster.name, result] += plans
                 current.broken = self._balancer.states.broken_rules(self._cluster)
 
     @cached_property

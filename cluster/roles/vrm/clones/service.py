@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
@@ -85,7 +85,13 @@ class TemplatesService(clones_pb2_grpc.TemplatesServicer):
 
     @unary
     async def ListTemplates(self, request: pb.ListTemplatesRequest) -> pb.ListTemplatesReply:
-        return pb.ListTemplatesReply(templates=map(self._described, self.parts.template_log.all()))
+        log = self.parts.template_log
+        found: Sequence[Template | None]
+        if request.vm:
+            found = [log.of_clone(self.core.inventory.vm(request.vm))]
+        else:
+            found = [log.get(request.only)] if request.only else log.all()
+        return pb.ListTemplatesReply(templates=map(self._described, filter(None, found)))
 
     def _described(self, template: Template) -> pb.Template:
         clones = self.parts.template_log.clones(template)

@@ -10,6 +10,7 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.snapshots.references import ImageUser
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, VmSnapshot
 from cluster.rpc import convert
+from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
 from fusion.errors import NotFound
 from fusion.spec import VmSpec
@@ -49,6 +50,9 @@ class TemplateLog:
                 "SELECT vm_number, template, follows FROM template_clones ORDER BY vm_number"
             )
         }
+        self._by_template = KeyIndex[str, int]()
+        for number, (name, _) in self._of_clone.items():
+            self._by_template.put(number, [name])
 
     def __len__(self) -> int:
         return len(self._templates)
@@ -67,6 +71,11 @@ class TemplateLog:
     def get(self, name: str) -> Template | None:
         return self._templates.get(name)
 
+    def of_clone(self, vm: Vm) -> Template | None:
+        """Return the template of ``vm``, if it is a linked clone of one."""
+        name, _ = self._of_clone.get(vm.number, ("", False))
+        return self._templates.get(name)
+
     def followed_by(self, vm: Vm) -> Template | None:
         """Return the template whose updates ``vm`` follows, if it is such a clone."""
         name, follows = self._of_clone.get(vm.number, ("", False))
@@ -75,11 +84,7 @@ class TemplateLog:
     def clones(self, template: Template) -> list[Vm]:
         """Return the linked clones of ``template``."""
         vms = self._inventory.vms
-        return [
-            vms[number]
-            for number, (name, _) in self._of_clone.items()
-            if name == template.name and number in vms
-        ]
+        return [vms[number] for number in self._by_template.get(template.name) if number in vms]
 
     # Changes
 
@@ -103,6 +108,8 @@ class TemplateLog:
     def add_clones(self, template: str, clones: Sequence[Vm], *, follow: bool) -> None:
         """Record new linked clones of a template, and whether they ``follow`` its updates."""
         self._of_clone.update({vm.number: (template, follow) for vm in clones})
+        for vm in clones:
+            self._by_template.put(vm.number, [template])
         self._store.write_many(
             "INSERT INTO template_clones VALUES (?, ?, ?)",
             [(vm.number, template, follow) for vm in clones],
@@ -111,4 +118,5 @@ class TemplateLog:
     def forget(self, vm: Vm) -> None:
         """Delete the record of a clone that was deleted."""
         if self._of_clone.pop(vm.number, None) is not None:
+            self._by_template.remove(vm.number)
             self._store.write("DELETE FROM template_clones WHERE vm_number = ?", (vm.number,))

@@ -9,10 +9,10 @@ from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.rpc.convert import vm_from_message
 from cluster.rpc.v1 import transfers_pb2 as pb
 from fusion.errors import FusionError, InvalidInput
+from fusion.hosts.cpu_models import has_all_of
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.vm_cards import group_of
-from fusion.policy.cpu_models import has_all_of
 from fusion.spec import HostSpec, VmSpec, Vnic, VolumeSpec
 from fusion.storage.catalog import Catalog
 from fusion.storage.local_volumes import entry_of

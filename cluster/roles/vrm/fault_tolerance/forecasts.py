@@ -8,9 +8,9 @@ from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.rpc.v1 import pairs_pb2
 from fusion.availability.fault_tolerance.overhead import overhead
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.migration.forecast import path_of
-from fusion.migration.settings import Compression, MigrationSettings
+from fusion.settings.fault_tolerance import PairSettings
+from fusion.settings.migration import Compression, MigrationSettings
 
 #: Time for an acknowledgement between two hosts of a datacenter; nominal.
 ROUND_TRIP_S = 0.001

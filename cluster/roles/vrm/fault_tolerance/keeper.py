@@ -56,11 +56,11 @@ from cluster.rpc import convert
 from cluster.rpc.v1 import agent_pb2
 from cluster.runtime.quiet import SkipConditions
 from fusion.availability.fault_tolerance.outcome import PairOutcome, outcome_at
-from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
+from fusion.settings.fault_tolerance import pair_violations
 from fusion.vms.rules import check
 from fusion.vms.states import VmState
 

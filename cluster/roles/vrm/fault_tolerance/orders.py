@@ -16,9 +16,9 @@ from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc import convert
 from cluster.rpc.v1 import pairs_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
-from fusion.availability.fault_tolerance.settings import PairSettings, pair_violations
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.migration_checks import Check, refusal
+from fusion.settings.fault_tolerance import PairSettings, pair_violations
 from fusion.vms.rules import check
 from fusion.vms.states import VmState
 

@@ -14,7 +14,7 @@ from cluster.runtime.network import Stubs
 from fusion.availability.guest_clusters.condition import UNKNOWN
 from fusion.availability.guest_clusters.roles import Role
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
-from fusion.base.names import suggestion
+from fusion.base.names import narrowed, suggestion
 from fusion.base.reasons import ObstacleKind, blocked_by
 from fusion.errors import FusionError, NotFound, Refused
 
@@ -34,15 +34,15 @@ class GuestClustersService(GuestClustersServicer):
     async def ListGuestClusters(
         self, request: pb.ListGuestClustersRequest
     ) -> pb.ListGuestClustersReply:
-        found = await self._watch.read(list(self._watch.clusters.values()))
+        found = await self._watch.read([*narrowed(self._watch.clusters, request.only).values()])
         return pb.ListGuestClustersReply(guest_clusters=map(_message, found))
 
-    def last_seen(self) -> pb.ListGuestClustersReply:
+    def last_seen(self, only: str = "") -> pb.ListGuestClustersReply:
         """Return the guest clusters as members have reported last, without asking them."""
         watch = self._watch
         found = (
             watch.last.get(name) or Condition(each, dict.fromkeys(each.vms, UNKNOWN), {}, 0)
-            for name, each in watch.clusters.items()
+            for name, each in narrowed(watch.clusters, only).items()
         )
         return pb.ListGuestClustersReply(guest_clusters=map(_message, found))
 

@@ -26,7 +26,7 @@ from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unp
 from cluster.roles.vrm.vms.starter import waits_for
 from fusion.base.reasons import LackOfRoom, ObstacleKind, blocked_by, caused_by
 from fusion.errors import Refused
-from fusion.policy.cpu_models import has_all_of
+from fusion.hosts.cpu_models import has_all_of
 from fusion.policy.placement import place_all
 from fusion.vms.states import VmAction, next_state
 

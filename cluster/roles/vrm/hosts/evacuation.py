@@ -268,14 +268,16 @@ class Evacuation:
             assert migration is not None
             migrations.append(migration)
             if singly:
-                await self.core.tasks.wait_until_ended(migration.task)
+                with self.core.tasks.awaiting_others(task):
+                    await self.core.tasks.wait_until_ended(migration.task)
                 del moving[vm]
                 self.core.tasks.progress(task, len(migrations) / len(destinations))
         ended = 0
 
         async def follow(migration: Migration) -> None:
             nonlocal ended
-            await self.core.tasks.wait_until_ended(migration.task)
+            with self.core.tasks.awaiting_others(task):
+                await self.core.tasks.wait_until_ended(migration.task)
             ended += 1
             self.core.tasks.progress(task, ended / len(destinations))
             if migration.task.reason:

@@ -90,7 +90,8 @@ class LossTolerance:
         if self._inputs is not None:
             return False
         is_deploying = any(task.kind == DEPLOYMENT for task in self.core.tasks.under_way())
-        return is_deploying or not self.core.inventory.vms
+        vms = self.core.inventory.vms.values()
+        return is_deploying or not vms or any(map(self.core.disk_copies.awaits_first_turn, vms))
 
     def _present_inputs(self) -> object:
         """Return a value that changes with placement, hosts, settings, pools and copies."""

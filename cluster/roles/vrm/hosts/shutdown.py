@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.host_power import HostPower
@@ -94,7 +94,10 @@ class VmShutdown:
             self._note_force(task, asked)
             most = max(most, len(held))
             self.core.tasks.progress(task, 1.0 - len(held) / most)
-            await self.core.clock.sleep(self.core.interval_s)
+            # Other states have limits that only this loop watches.
+            only_stops = all(vm.state is VmState.STOPPING for vm in held)
+            with self.core.tasks.awaiting_others(task) if only_stops else nullcontext():
+                await self.core.clock.sleep(self.core.interval_s)
             self._note_force(task, asked)  # hosts have answered by now which guests did not work
 
     def _note_force(self, task: Task, asked: dict[Vm, Task]) -> None:

@@ -24,6 +24,10 @@ class DiskCopies(ABC):
     def statuses(self) -> Sequence[CopyStatus]:
         """Return the state of the copies on each replicated local datastore."""
 
+    @abstractmethod
+    def awaits_first_turn(self, vm: Vm) -> bool:
+        """Return whether ``vm`` is replicated, and its copies have not been asked for yet."""
+
 
 class NoDiskCopies(DiskCopies):
     """Stand-in for a datacenter without replicated local datastores."""
@@ -36,3 +40,6 @@ class NoDiskCopies(DiskCopies):
 
     def statuses(self) -> Sequence[CopyStatus]:
         return ()
+
+    def awaits_first_turn(self, vm: Vm) -> bool:
+        return False

@@ -14,15 +14,18 @@ from cluster.roles.vrm.inventory.tables import InventoryTables
 from cluster.roles.vrm.inventory.usage import Usage
 from cluster.roles.vrm.inventory.vm_states import VmStates
 from cluster.rpc import convert
+from fusion.base.key_index import KeyIndex
+from fusion.base.volume_id import VolumeId
 from fusion.spec import (
     VmSpec,
 )
+from fusion.storage.attached_volumes import id_of
 from fusion.vms.states import VmState
 
 
 @dataclass(eq=False, kw_only=True)
 class VmCatalog:
-    """All VMs by number and by name. Only this class adds, renames and removes them."""
+    """All VMs, with their indexes. Only this class adds, renames and removes them."""
 
     tables: InventoryTables
     revisions: Revisions
@@ -37,6 +40,12 @@ class VmCatalog:
     def __post_init__(self) -> None:
         self.by_number: dict[int, Vm] = {}
         self.by_name: dict[str, Vm] = {}
+        self.by_cluster = KeyIndex[str, int]()
+        #: Each volume is in one of these two, depending on whether VMs can share it.
+        self.by_own_volume = KeyIndex[VolumeId, int]()
+        self.by_shared_volume = KeyIndex[VolumeId, int]()
+        #: Shared volumes are left out.
+        self.by_volume_name = KeyIndex[str, int]()
 
     def create(self, specs: Sequence[tuple[VmSpec, str]]) -> list[Vm]:
         """Add VMs, each with its group, in one commit: CREATING with volumes, else STOPPED."""
@@ -73,11 +82,23 @@ class VmCatalog:
         """Add stored VMs to memory; they count on no host yet."""
         self.by_number.update({vm.number: vm for vm in vms})
         self.by_name.update({vm.name: vm for vm in vms})
+        for vm in vms:
+            self._index(vm)
         numbers = [vm.number for vm in vms]
         self.vm_figures.set_all(numbers, [vm.state for vm in vms], [vm.epoch for vm in vms])
         self.usage.reach_vm(max(numbers, default=0))
         self.revisions.total += len(vms)
         self.revisions.named += 1
+
+    def _index(self, vm: Vm) -> None:
+        number = vm.number
+        listed = () if vm.deleted else vm.spec.indexed_volumes()
+        volumes = {id_of(number, index, volume): volume for index, volume in listed}
+        own = {key: volume.name for key, volume in volumes.items() if not volume.shared}
+        self.by_cluster.put(number, () if vm.deleted else [vm.spec.cluster])
+        self.by_own_volume.put(number, own)
+        self.by_shared_volume.put(number, [key for key in volumes if key not in own])
+        self.by_volume_name.put(number, filter(None, own.values()))
 
     def created(self, vms: Sequence[Vm]) -> None:
         """Record that the volumes of ``vms`` exist: they are stopped, no longer creating."""
@@ -103,6 +124,7 @@ class VmCatalog:
             self.host_figures.commit(vm.host.row, vm.spec, times=-1)
             self.host_figures.commit(vm.host.row, spec)
         vm.configure(spec)
+        self._index(vm)
         vm.cpu_unsure = unsure
         self.revisions.total += 1
         self.revisions.configured += 1
@@ -116,6 +138,7 @@ class VmCatalog:
             vm.deleted = True
             del self.by_number[vm.number]
             del self.by_name[vm.name]
+            self._index(vm)
             self.vm_figures.remove(vm.number)
             self.revisions.named += 1
             self.usage.remove_vm(vm.number)

@@ -21,6 +21,7 @@ from cluster.roles.vrm.inventory.usage import Usage
 from cluster.roles.vrm.inventory.vm_states import VmStates
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc import convert
+from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
 from fusion.hosts.changes import HostChange, changes_of, with_changes
@@ -47,6 +48,8 @@ class Inventory:
         #: The datacenter as it was launched, with the present hosts.
         self.datacenter = with_changes(datacenter, tables.read_host_changes())
         self.clusters = {cluster.name: cluster for cluster in tables.read_clusters()}
+        #: Policy files by cluster. The store has none, since a resume may name other files.
+        self.policies = {cluster.name: cluster.policy for cluster in datacenter.clusters}
         #: Hosts by their rows, also removed ones.
         self.hosts = tables.read_hosts()
         self._recorded = {host.name: host for host in self.hosts}
@@ -123,6 +126,9 @@ class Inventory:
         #: Hosts that were not removed.
         self.present_hosts = [host for host in self.hosts if not host.removed]
         self._host_of = {host.name: host for host in self.present_hosts}
+        self._rows_by_cluster = KeyIndex[str, int]()
+        for host in self.present_hosts:
+            self._rows_by_cluster.put(host.row, [host.spec.cluster])
 
     def change_hosts(self, change: HostChange) -> Host:
         """Add a host, which is switched off, or remove one that is; within a transaction."""
@@ -200,7 +206,10 @@ class Inventory:
         return self._vm_of.get(name)
 
     def hosts_of(self, cluster: str) -> list[Host]:
-        return [host for host in self.present_hosts if host.spec.cluster == cluster]
+        return [self.hosts[row] for row in self._rows_by_cluster.get(cluster)]
+
+    def vms_of(self, cluster: str) -> list[Vm]:
+        return [self.vms[number] for number in self.catalog.by_cluster.get(cluster)]
 
     def workloads_on(self, host: Host) -> list[Vm]:
         """Return the VMs that ``host`` holds, without those that stop with it."""

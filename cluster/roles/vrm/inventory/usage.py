@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from functools import partial
+from typing import TYPE_CHECKING
 
 import numpy as np
 
 from cluster.rpc.figures import from_message
 from cluster.rpc.v1 import registry_pb2
 from fusion.arrays import Bools, Ints, grown
+
+if TYPE_CHECKING:
+    from fusion.fleet.view import FleetView
 
 Which = Ints | Bools | slice
 
@@ -90,6 +94,30 @@ class Usage:
         """Store the figures of some VMs of ``message``."""
         mask = which if isinstance(which, slice) else which.copy()  # the caller changes it later
         self._later(self._of_vms, partial(self._write_vms, numbers, mask, message))
+
+    def take_view(self, view: FleetView, rows: Sequence[int | None], host_row: Ints) -> None:
+        """Store the CPU figures of the hosts in ``view`` that have ``rows``, and of their VMs.
+
+        ``host_row`` has the host of each VM by number, so that standbys are left out.
+        """
+        hosts, vms = view.hosts, view.vms
+
+        def write_hosts() -> None:
+            for place, row in enumerate(rows):
+                if row is not None:
+                    self._hosts.cpu_demand_mhz[row] = hosts.cpu_demand_mhz[place]
+                    self._hosts.cpu_used_mhz[row] = hosts.cpu_used_mhz[place]
+
+        def write_vms() -> None:
+            on = np.array(rows, np.float64)[vms.host_row]  # None is no number, and equals no row
+            held = host_row.take(vms.number, mode="clip") == on
+            self._vms.cpu_demand_mhz[vms.number[held]] = vms.cpu_demand_mhz[held]
+            self._vms.cpu_used_mhz[vms.number[held]] = vms.cpu_used_mhz[held]
+            self._vms.cpu_ready_s[vms.number[held]] = vms.cpu_ready_s[held]
+
+        for unread, write in ((self._of_hosts, write_hosts), (self._of_vms, write_vms)):
+            unread.pop(hosts.names, None)
+            unread[hosts.names] = write
 
     def forget_host(self, row: int) -> None:
         """Clear the figures of a host that no longer reports."""

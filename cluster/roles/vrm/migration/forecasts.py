@@ -16,7 +16,7 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2
 from fusion.migration.contention import Ending, Transfer, endings
 from fusion.migration.endpoints import Endpoint
 from fusion.migration.forecast import Guest
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.migration import MigrationSettings
 from fusion.storage.local_volumes import local_bytes
 
 #: Migrations that start within that time were requested together.

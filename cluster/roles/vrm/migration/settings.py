@@ -9,8 +9,8 @@ from cluster.rpc import convert
 from cluster.rpc.enumerations import COMPRESSION_OF, NO_CONVERGENCE_OF
 from cluster.rpc.v1 import common_pb2
 from fusion.errors import InvalidInput
-from fusion.migration.settings import MigrationSettings
 from fusion.policy.migration_checks import settings_fault
+from fusion.settings.migration import MigrationSettings
 
 
 def settings_of(

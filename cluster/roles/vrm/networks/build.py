@@ -25,7 +25,7 @@ from cluster.roles.vrm.networks.traffic import TrafficReportsService, TrafficRes
 from cluster.runtime.network import Network
 from cluster.runtime.parties import ARBITER, GATEWAY, VRM
 from fusion.errors import InvalidInput
-from fusion.networks.traffic.specification import TrafficIndex
+from fusion.settings.traffic import TrafficIndex
 from fusion.spec import LaunchedDatacenter, VmSpec
 
 #: Check of the network cards in a specification, see ``Networks.check_cards``.

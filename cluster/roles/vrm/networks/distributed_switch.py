@@ -117,7 +117,7 @@ class DistributedSwitch:
 
     def _check_ports(self, group: PortGroup) -> None:
         """Raise ``InvalidInput`` if the ports in ``group`` cannot have its new settings."""
-        ports = self.ports.of_group(group.name)
+        ports = [port for _, port in self.ports.of_group(group.name)]
         for port in ports:
             for _, sentence in port_limits(port, group):
                 raise InvalidInput(f"name: port {port.name}: {sentence}")

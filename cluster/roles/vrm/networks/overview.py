@@ -16,6 +16,7 @@ from cluster.rpc import network_objects as objects
 from cluster.rpc import networks
 from cluster.rpc.masks import check_paths
 from cluster.rpc.v1 import network_pb2 as pb
+from fusion.base.names import narrowed
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.learning import Location
 from fusion.networks.switching.links import Links
@@ -45,15 +46,14 @@ class Overview:
         if not _OF_GROUPS.isdisjoint(wanted):
             self._add_port_groups(response, only)
         if "subnets" in wanted:
-            response.subnets.extend(it for it in self._subnets() if only in ("", it.name))
+            response.subnets.extend(self._subnets(only))
         if "uplinks" in wanted:
             response.uplinks.extend(self._uplinks())
         if "out_of_sync_hosts" in wanted:
             response.out_of_sync_hosts.extend(host.name for host in self.switch.sync.out_of_sync())
         for kind in map(networks.KINDS.__getitem__, (SWITCH, SECURITY_GROUP, MIRROR, FIREWALL)):
             if kind.field in wanted:
-                entries = getattr(config, kind.field).items()
-                items = [(name, entry) for name, entry in entries if only in ("", name)]
+                items = narrowed(getattr(config, kind.field), only).items()
                 getattr(response, kind.field).extend(kind.to_message(*item) for item in items)
         for mirror in response.mirrors:
             mirror.problem = self.switch.mirrors.problem(config.mirrors[mirror.name])
@@ -61,32 +61,24 @@ class Overview:
 
     def failed_uplinks(self) -> list[tuple[str, str]]:
         """Return the uplinks that do not work, by host and network card, as hosts report them."""
-        return [key for key, load in self.counters.uplinks.present() if not load.capacity_bps]
+        return self.counters.uplinks.failed()
 
     def _add_port_groups(self, response: pb.GetNetworkResponse, only: str) -> None:
-        total, on = self.switch.ports.count()
-        loads = self._loads()
-        for group in self.switch.configuration.config.port_groups.values():
-            if group.name != GATEWAY and only in ("", group.name):
-                response.port_groups.append(networks.port_group_to_message(group))
-                response.ports.append(total[group.name])
-                response.ports_on.append(on[group.name])
-                response.loads.append(loads.get(group.name) or pb.NetworkLoad())
-
-    def _loads(self) -> dict[str, pb.NetworkLoad]:
-        """Return the traffic of all ports in each port group, and the highest peak of one."""
-        loads: dict[str, pb.NetworkLoad] = {}
-        of_port = self.counters.port_loads()
-        for _, port in self.switch.ports.all() if of_port else ():
-            if load := of_port.get(port.name):
-                total = loads.setdefault(port.group, pb.NetworkLoad())
+        groups = narrowed(self.switch.configuration.config.port_groups, only)
+        ports_of = {name: self.switch.ports.of_group(name) for name in groups if name != GATEWAY}
+        loads = self.counters.port_loads(vm for ports in ports_of.values() for vm, _ in ports)
+        for name, ports in ports_of.items():
+            response.port_groups.append(networks.port_group_to_message(groups[name]))
+            response.ports.append(len(ports))
+            response.ports_on.append(sum(vm.host is not None for vm, _ in ports))
+            total = response.loads.add()
+            for load in filter(None, (loads.get(port.name) for _, port in ports)):
                 total.sent_bps += load.sent_bps
                 total.received_bps += load.received_bps
                 total.peak_bps = max(total.peak_bps, load.peak_bps)
-        return loads
 
-    def _subnets(self) -> Iterator[pb.Subnet]:
-        for subnet in self.switch.configuration.config.subnets.values():
+    def _subnets(self, only: str) -> Iterator[pb.Subnet]:
+        for subnet in narrowed(self.switch.configuration.config.subnets, only).values():
             message = objects.subnet_to_message(subnet)
             message.free_addresses = self.switch.ports.addresses.of_subnet(subnet.name).free
             yield message

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import copy
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 import numpy as np
 
@@ -69,16 +69,16 @@ class ReportedCounters:
         heard_s = np.append(self._inventory.host_figures.last_report_s, -math.inf)
         return rates.use(self._clock.now(), heard_s, self._inventory.vm_figures.host_row)
 
-    def port_loads(self) -> Mapping[str, pb.NetworkLoad]:
-        """Return the load of each port that has had traffic, by its name."""
+    def port_loads(self, of_vms: Iterable[Vm]) -> Mapping[str, pb.NetworkLoad]:
+        """Return the load of each port of these VMs that has had traffic, by its name."""
         use, vms = self.use(), self._inventory.vms
-        bits = 8.0 * np.vstack((use.rates[:2], use.peaks.max(axis=0)))
+        rows = np.isin(use.vm, [vm.number for vm in of_vms])
+        bits = 8.0 * np.vstack((use.rates[:2], use.peaks.max(axis=0))).T[rows]
         return {
             f"{vms[vm].name}.{vnic}": pb.NetworkLoad(sent_bps=sent, received_bps=got, peak_bps=peak)
             for vm, vnic, (sent, got, peak) in zip(
-                use.vm.tolist(), use.vnic.tolist(), bits.T.tolist(), strict=True
+                use.vm[rows].tolist(), use.vnic[rows].tolist(), bits.tolist(), strict=True
             )
-            if vm in vms
         }
 
     def uplink_loads(self) -> Mapping[tuple[str, str], pb.NetworkLoad]:

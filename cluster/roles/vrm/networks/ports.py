@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
@@ -16,6 +15,7 @@ from cluster.roles.vrm.networks.refusals import refuse
 from cluster.rpc import networks
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import network_pb2 as pb
+from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
 from fusion.chaos.faults.ports import PortMistake
 from fusion.errors import InvalidInput, NotFound
@@ -51,6 +51,7 @@ class Ports:
         #: Misconfigurations that faults cause, by VM name. Only ``PortMistakes`` changes them.
         self.mistakes: Mapping[str, PortMistake] = {}
         self._of_vm: dict[int, tuple[Port, ...]] = {}
+        self._by_group = KeyIndex[str, int]()
         self._unsent: set[int] = set()  # VMs whose hosts have yet to fetch a change
         self._changed: dict[int, int] = {}  # revision of the last change, by VM
         self._cards: dict[int, tuple[Vnic, ...]] = {}  # for which the ports were made
@@ -95,15 +96,9 @@ class Ports:
             for port in ports:
                 yield vm, self._in_effect(vm, port)
 
-    def count(self) -> tuple[Counter[str], Counter[str]]:
-        """Return the numbers of ports in each port group: all, and those of VMs that are on."""
+    def count(self) -> int:
         self._update()
-        total, on = Counter[str](), Counter[str]()
-        for number, ports in self._of_vm.items():
-            for port in ports:
-                total[port.group] += 1
-                on[port.group] += self._inventory.vms[number].host is not None
-        return total, on
+        return sum(map(len, self._of_vm.values()))
 
     def cards(self) -> Iterator[tuple[Vm, int, Vnic]]:
         """Yield the network cards of all VMs, with their numbers. Some may have no port now."""
@@ -165,10 +160,11 @@ class Ports:
         there = vm is not None and vnic.isdecimal() and int(vnic) in cards_of(vm.spec)
         return name_of(vm.host) if vm is not None and there else None
 
-    def of_group(self, name: str) -> list[Port]:
-        """Return the ports in a port group, without their hosts."""
+    def of_group(self, name: str) -> list[tuple[Vm, Port]]:
+        """Return the ports in a port group with their VMs, but without their hosts."""
         self._update()
-        return [port for ports in self._of_vm.values() for port in ports if port.group == name]
+        vms = (self._inventory.vms[number] for number in self._by_group.get(name))
+        return [(vm, port) for vm in vms for port in self._of_vm[vm.number] if port.group == name]
 
     def addresses_in(self, subnet: str) -> list[str]:
         """Return the addresses of all ports in a subnet."""
@@ -376,6 +372,7 @@ class Ports:
 
     def _keep(self, number: int, ports: tuple[Port, ...], revision: int) -> None:
         self._of_vm[number], self._changed[number] = ports, revision
+        self._by_group.put(number, (port.group for port in ports))
         self._dynamic.pop(number, None)
         if any(self._maker.is_dynamic(port.group) for port in ports):
             self._dynamic[number] = None
@@ -384,6 +381,7 @@ class Ports:
         with self._store.transaction():
             for number in numbers:
                 self._maker.release(self._of_vm.pop(number))
+                self._by_group.remove(number)
                 for each in (self._changed, self._cards, self._dynamic):
                     each.pop(number, None)
                 self._delete(number)

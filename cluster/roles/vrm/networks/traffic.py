@@ -17,8 +17,8 @@ from cluster.runtime.network import Network, Plane, Stubs
 from fusion.arrays import places
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.networks.traffic.specification import RequestSpec, Traffic
 from fusion.networks.traffic.totals import PairResult, TrafficTotals
+from fusion.settings.traffic import RequestSpec, Traffic
 
 #: Time limit for the results of a host, as a share of a heartbeat interval.
 READ_LIMIT = 0.5

@@ -32,6 +32,7 @@ class ReportedUplinks:
     def __init__(self, inventory: Inventory) -> None:
         self._inventory = inventory
         self._loads: dict[tuple[str, str], UplinkLoad] = {}
+        self._failed: set[tuple[str, str]] = set()
 
     def apply(self, rows: registry_pb2.UplinkRows) -> None:
         """Apply the uplinks in a report. Raises ``InvalidInput``."""
@@ -45,10 +46,16 @@ class ReportedUplinks:
             before = self._loads.get((host, nic))
             peak_bps = max(sent_bps, received_bps, before.peak_bps if before else 0.0)
             self._loads[host, nic] = UplinkLoad(sent_bps, received_bps, capacity_bps, peak_bps)
+            (self._failed.discard if capacity_bps else self._failed.add)((host, nic))
 
     def present(self) -> Iterator[tuple[tuple[str, str], UplinkLoad]]:
-        """Yield the uplinks of the hosts that report, with their use."""
-        for (host, nic), load in self._loads.items():
-            known = self._inventory.known_host(host)
-            if known is not None and known.reachable:
-                yield (host, nic), load
+        """Return the uplinks of the hosts that report, with their use."""
+        return ((key, load) for key, load in self._loads.items() if self._reports(key[0]))
+
+    def failed(self) -> list[tuple[str, str]]:
+        """Return those of the ``present`` uplinks that do not work."""
+        return sorted(key for key in self._failed if self._reports(key[0]))
+
+    def _reports(self, host: str) -> bool:
+        known = self._inventory.known_host(host)
+        return known is not None and known.reachable

@@ -13,11 +13,11 @@ from cluster.rpc import balancing
 from cluster.rpc.v1 import balancing_pb2
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
-from fusion.policy.balancing.settings import Rule
 from fusion.policy.rule_checks import Members, rule_violations
 from fusion.policy.rule_contradictions import contradictions
 from fusion.policy.rules import Tenancy, sentence, why_broken
 from fusion.policy.snapshot import Companions, PlacementRequest, companions
+from fusion.settings.balancing import Rule
 from fusion.spec import VmSpec
 
 
@@ -46,6 +46,10 @@ class RuleStore:
 
     def _apply(self) -> None:
         """Begin to use the present rules."""
+        self._by_name: dict[str, list[tuple[str, str]]] = {}
+        for key in self._rules:
+            for name in key[1], "/".join(key):
+                self._by_name.setdefault(name, []).append(key)
         self.revision += 1
         self._vms = RuledVms(
             self.core, ((cluster, rule) for (cluster, _), rule in self._rules.items())
@@ -53,11 +57,18 @@ class RuleStore:
 
     # Changes
 
-    def all(self, cluster: str = "") -> list[tuple[str, Rule]]:
-        """Return the rules with their clusters, of one ``cluster`` or of all."""
+    def all(self, cluster: str = "", only: str = "") -> list[tuple[str, Rule]]:
+        """Return the rules with their clusters, of one ``cluster`` or of all.
+
+        ``only`` selects by name, or by ``cluster/name``.
+        """
         if cluster:
             self.core.inventory.cluster(cluster)
-        return [(name, rule) for (name, _), rule in self._rules.items() if cluster in ("", name)]
+        keys = self._by_name.get(only, ()) if only else self._rules
+        return [(key[0], self._rules[key]) for key in keys if cluster in ("", key[0])]
+
+    def count(self) -> int:
+        return len(self._rules)
 
     def add(self, cluster: str, rule: Rule) -> tuple[str, Rule]:
         """Add ``rule`` to ``cluster``, which can be empty if there is only one; return both.

@@ -14,8 +14,8 @@ from cluster.roles.vrm.inventory.columns import NOWHERE
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.rpc.enumerations import VM_STATES
 from fusion.arrays import Bools
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.rules import RuleIndex, Tenancy
+from fusion.settings.balancing import Rule, RuleKind
 from fusion.spec import VmSpec
 from fusion.vms.states import VmState
 

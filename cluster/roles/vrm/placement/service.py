@@ -7,7 +7,7 @@ from cluster.rpc.balancing import rule_from_message, rule_to_message
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import balancing_pb2 as pb
 from cluster.rpc.v1 import balancing_pb2_grpc
-from fusion.policy.balancing.settings import Rule
+from fusion.settings.balancing import Rule
 
 
 class PlacementRulesService(balancing_pb2_grpc.PlacementRulesServicer):
@@ -21,7 +21,7 @@ class PlacementRulesService(balancing_pb2_grpc.PlacementRulesServicer):
 
     @unary
     async def ListRules(self, request: pb.ListRulesRequest) -> pb.ListRulesResponse:
-        found = self._rules.all(request.cluster)
+        found = self._rules.all(request.cluster, request.only)
         return pb.ListRulesResponse(rules=[self._message(cluster, rule) for cluster, rule in found])
 
     @unary

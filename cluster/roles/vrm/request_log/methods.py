@@ -1,4 +1,4 @@
-"""Methods that the VRM serves, by their effect: each has to be in one of these tables."""
+"""Methods that the VRM serves to operators, by their effect: each must be in one table."""
 
 from __future__ import annotations
 
@@ -78,27 +78,10 @@ QUESTIONS = frozenset(
             "Volumes": "ListVolumes ListVolumeSnapshots CheckMoves ListUsableDatastores",
             "Vrm": "GetStatus GetStates ListClusters ListHosts GetHostMemory GetHostProcessors "
             "GetHostNuma ListVms QueryVms PlanMigration ListMigrations Locate ListFailovers "
-            "ListDatastores ListTasks WatchTask WatchEvents",
+            "ListDatastores ListTasks WatchTask WatchEvents CountObjects",
         }
     )
 )
 
 #: Changes of users and their rights. They contain secrets, and change nothing in the datacenter.
 ACCOUNTS = frozenset(_full_names({"Accounts": "SaveUser DeleteUser SaveRole DeleteRole"}))
-
-#: Messages of the datacenter's own parties: hosts, arrays, the gateway, and the other site.
-OF_PARTIES = frozenset(
-    _full_names(
-        {
-            "GroupCopies": "CheckCopy BeginCopy WriteCopy CompleteCopy",
-            "NetworkUpdates": "ReadChanges",
-            "Peers": "FindPeers",
-            "Recoveries": "FollowGroups",
-            "Registry": "Register Report",
-            "ServiceReports": "ReadReport ReportServices",
-            "SitePeer": "CompareSeats StoreGroup RemoveGroup",
-            "TrafficReports": "ReportResults",
-            "Vrm": "WakeForClient",
-        }
-    )
-)

@@ -96,9 +96,8 @@ class DatacenterResume(Resume):
         if task is None:
             return
         self.core.spawn(self._carry_out(task, entries))
-        boot_s = max((entry.vm.spec.limited_boot_s for entry in entries), default=0.0)
         with suppress(TimeoutError):
-            async with self.core.clock.timeout(boot_s + RETURN_INTERVALS * self.core.interval_s):
+            async with self.core.clock.timeout(RETURN_INTERVALS * self.core.interval_s):
                 for entry in entries:
                     await entry.tried.wait()
 
@@ -229,7 +228,9 @@ class DatacenterResume(Resume):
     def _begin_start(self, entry: _Entry, task: Task) -> VmOperation:
         entry.started = True
         self.core.store.update("resumed_vms", "vm_number", entry.vm.number, {"started": True})
-        return self.core.operations.begin(entry.vm, VmAction.START, task)
+        operation = self.core.operations.begin(entry.vm, VmAction.START, task)
+        operation.skips_boot = True
+        return operation
 
     def _is_left(self, vm: Vm) -> bool:
         """Return whether ``vm`` is to run, and nobody else starts it."""

@@ -171,7 +171,7 @@ class RollProcedure:
             roll.count_moves()
             if reason := self._stop_reason():
                 self._interrupt(step, reason)
-            with suppress(TimeoutError):
+            with suppress(TimeoutError), self.core.tasks.awaiting_others(roll.task):
                 async with self.core.clock.timeout(self.core.interval_s):
                     await self.core.tasks.wait_until_ended(step)
         if step.status is not TaskStatus.SUCCEEDED or (step.reason and self._stop_reason()):

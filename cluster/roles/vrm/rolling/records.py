@@ -101,11 +101,14 @@ class RollRecord:
             for each in self._core.migrations.all()
             if each.started_s >= since_s and host in (each.source, each.destination)
         ]
-        over = [it.progress for it in ours if it.ended or (is_last and not it.task.cancellable)]
+        # A source that is lost reports no more, also if the VRM has yet to end its migrations.
+        final = [it for it in ours if it.ended or (is_last and not it.source.reachable)]
+        over = [it.progress for it in ours if it in final or (is_last and not it.task.cancellable)]
         pairs = [it for it in self._core.pairs.all() if it.left is host and it.left_s >= since_s]
         pauses_s = [*map(paused_s, over), *(pair.left_paused_s for pair in pairs)]
         shares = [
-            highest_throttle(it.progress) if it.ended else it.progress.throttle_share for it in ours
+            highest_throttle(it.progress) if it in final else it.progress.throttle_share
+            for it in ours
         ]
         turn.migrations = sum(each.state == MOVED for each in ours)
         turn.longest_pause_s = highest([turn.longest_pause_s, *pauses_s])
@@ -122,15 +125,11 @@ class RollLog(Rolling):
         self._messages = {number: pb.Roll.FromString(data) for number, data in rows}
         self.under_way: dict[Task, RollRecord] = {}
         core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
-        core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
-
-    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
-        tasks.update(task for task, record in self.under_way.items() if record.work_left_s)
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         for record in self.under_way.values():
             if left_s := record.work_left_s:
-                conditions.expect("a host is being worked on", left_s)
+                conditions.expect("a host is being worked on", left_s, record.task)
 
     def add(self, order: pb.RollOrder, plan: pb.RollPlan) -> RollRecord:
         core, hosts = self._core, entity_of(order)

@@ -8,9 +8,9 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.runtime.quiet import SkipConditions
-from fusion.availability.services.spec import format_group
 from fusion.availability.services.states import ServiceState, State
 from fusion.base.names import format_names
+from fusion.settings.services import format_group
 
 #: Kinds of events about services, each with an alarm of its name.
 DOWN, DEGRADED = "service.down", "service.degraded"

@@ -20,6 +20,7 @@ from cluster.rpc.v1.services_pb2_grpc import ServiceReportsServicer, ServicesSer
 from cluster.runtime.clock import Clock
 from fusion.availability.services.history import HistoryPart
 from fusion.availability.services.states import ServiceState, State
+from fusion.base.names import narrowed
 from fusion.errors import InvalidInput, Refused
 
 
@@ -44,12 +45,12 @@ class ServicesService(ServicesServicer):
         return pb.ListServicesResponse(
             services=self.present(only),
             now_s=self._clock.now(),
-            awaits_answers=self._watch.awaits_answers,
+            awaits_answers=not only and self._watch.awaits_answers,
         )
 
     def present(self, only: str = "") -> list[pb.Service]:
         """Return all services as they are now, in the order of the file, or ``only`` one."""
-        names = [name for name in self._watch.services if only in ("", name)]
+        names = narrowed(self._watch.services, only)
         states = self._watch.states()
         return [self._message(name, states[name]) for name in names]
 

@@ -10,8 +10,8 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.services.change_log import ServiceChangeLog
 from cluster.runtime.quiet import Skip
 from fusion.availability.services.error_budget import ErrorBudget, error_budget
-from fusion.availability.services.spec import ServiceSpec
 from fusion.availability.services.states import ServiceState, State
+from fusion.settings.services import ServiceSpec
 
 #: Heartbeat intervals without a report after which the states are unknown.
 PATIENCE = 3.5

@@ -16,10 +16,10 @@ from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
 from cluster.roles.vrm.volumes.parts import VolumeParts
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeState
 from cluster.rpc.v1 import copies_pb2 as pb
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput, Refused
 from fusion.spec import VmSpec, VolumeSpec
 from fusion.storage.attached_volumes import PRESENT, volumes_in, with_volume
-from fusion.storage.volume_id import VolumeId
 
 #: Kind of the events about a VM or a volume that has left a copy, and was not deleted.
 KEPT = "site.kept"

@@ -12,6 +12,7 @@ from cluster.roles.vrm.snapshots.references import ImageReferences
 from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc import convert
+from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
 from fusion.programs.data import DataOrder, DataStep
@@ -90,12 +91,14 @@ class SnapshotLog:
         self._image_epochs: dict[int, int] = {}  # of the last restore of each VM
         self._positions: dict[int, int] = {}  # last snapshot of each VM
         self._snapshots: dict[int, VmSnapshot] = {}
+        self._by_vm = KeyIndex[int, int]()
         self._last_tasks: dict[int, Task] = {}  # by number of the VM
         vm = ColumnCodec(["vm_number"], lambda vm: (vm.number,), core.inventory.vms.__getitem__)
         forms = {"vm": vm, "spec": ColumnCodec(["spec"], _stored_spec, _loaded_spec)}
         self._table = Table(core.store, "snapshots", VmSnapshot, forms=forms)
         self._forget_deleted()
-        self._snapshots.update((each.number, each) for each in self._table.read("ORDER BY number"))
+        for snapshot in self._table.read("ORDER BY number"):
+            self._keep(snapshot)
         self._positions.update(self._store.read("SELECT vm_number, snapshot FROM positions"))
         for vm_number, since_s, epoch, image_epoch in self._store.read(
             "SELECT vm_number, since_s, epoch, image_epoch FROM restores ORDER BY vm_number, epoch"
@@ -112,7 +115,7 @@ class SnapshotLog:
         return [snapshot for snapshot in self._snapshots.values() if not snapshot.vm.deleted]
 
     def of_vm(self, vm: Vm) -> list[VmSnapshot]:
-        return [snapshot for snapshot in self._snapshots.values() if snapshot.vm is vm]
+        return [self._snapshots[number] for number in self._by_vm.get(vm.number)]
 
     def shown(self, vm: Vm) -> list[VmSnapshot]:
         """Return the snapshots of ``vm`` that operators see."""
@@ -214,9 +217,13 @@ class SnapshotLog:
         if memory:
             snapshot.spec = vm.spec
             snapshot.cpu_generation = vm.host.spec.cpu_generation if vm.host is not None else ""
-        self._snapshots[snapshot.number] = snapshot
+        self._keep(snapshot)
         self._table.put(snapshot)
         return snapshot
+
+    def _keep(self, snapshot: VmSnapshot) -> None:
+        self._snapshots[snapshot.number] = snapshot
+        self._by_vm.put(snapshot.number, [snapshot.vm.number])
 
     def complete(self, snapshot: VmSnapshot) -> None:
         """Record that all of ``snapshot`` is durable; its VM goes on from there."""
@@ -279,6 +286,7 @@ class SnapshotLog:
         number, parent = snapshot.number, snapshot.parent
         if self._snapshots.pop(number, None) is None:
             return
+        self._by_vm.remove(number)
         for child in self.of_vm(snapshot.vm):
             if child.parent == number:
                 child.parent = parent
@@ -297,6 +305,7 @@ class SnapshotLog:
         for snapshot in gone:
             if self.open_task(snapshot.vm) is None:  # a task may outlast its VM
                 del self._snapshots[snapshot.number]
+                self._by_vm.remove(snapshot.number)
         for table in ("snapshots", "restores", "positions"):
             rows = f"FROM {table} WHERE vm_number NOT IN (SELECT number FROM vms)"
             if self._store.read(f"SELECT 1 {rows} LIMIT 1"):

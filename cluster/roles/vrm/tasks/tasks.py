@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from enum import StrEnum
 
@@ -106,6 +107,8 @@ class Tasks:
         self.changes = 0
         #: Number of those that have only changed the progress.
         self.progress_changes = 0
+        #: Tasks that are in a block of ``awaiting_others``.
+        self.awaiting: list[Task] = []
         self.totals: Counter[tuple[str, TaskStatus]] = Counter()  # (kind, status)
         self._table = Table(store, "tasks", Task, _STORED)
         for task in self._table.read("ORDER BY number"):
@@ -130,11 +133,18 @@ class Tasks:
         """Return the number of the last task that changes the state of ``entity``, 0 if none."""
         return self._last_order.get(entity, 0)
 
+    def count(self) -> int:
+        return len(self._tasks)
+
+    def known(self, identity: str) -> Task | None:
+        digits = identity.removeprefix("t-")
+        return self._tasks.get(int(digits)) if digits.isdecimal() else None
+
     def find(self, identity: str) -> Task:
         """Return the task ``t-…``. Raises ``NotFound``."""
-        digits = identity.removeprefix("t-")
-        task = self._tasks.get(int(digits)) if digits.isdecimal() else None
+        task = self.known(identity)
         if task is None:
+            digits = identity.removeprefix("t-")
             if len(self._tasks) >= KEPT and digits.isdecimal() and int(digits) < max(self._tasks):
                 raise NotFound(f"task {identity} is no longer kept; only the last {KEPT:,} are")
             raise NotFound(f"task {identity!r} not found; 'fusion task list' shows all tasks")
@@ -240,7 +250,17 @@ class Tasks:
         if not task.ended:
             task.progress_percent = max(task.progress_percent, int(100 * share))
             task.migration = figures
+            self.progress_changes += 1
             self._notify(task)
+
+    @contextmanager
+    def awaiting_others(self, task: Task) -> Iterator[None]:
+        """Declare that ``task`` only waits for other tasks in the block, so time can be skipped."""
+        self.awaiting.append(task)
+        try:
+            yield
+        finally:
+            self.awaiting.remove(task)
 
     def set_mode(self, task: Task, mode: str) -> None:
         """Store the details that a restart of the VRM needs to resume ``task``."""

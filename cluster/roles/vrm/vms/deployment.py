@@ -8,7 +8,6 @@ from functools import partial
 
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.interfaces.launch import Launch
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
@@ -34,7 +33,7 @@ class Deployment:
 
 
 @dataclass(eq=False)
-class GroupDeployment(Launch):
+class GroupDeployment:
     """Deploys VM groups, one task each, and adds failed VMs with reasons to ``start_failures``.
 
     VMs are ``launching`` until they can start, so that rules keep room for them beside others.
@@ -53,11 +52,6 @@ class GroupDeployment(Launch):
         # Tasks of earlier runs of the VRM, by group.
         self._former = {task.entity: task for task in self.core.tasks.all() if task.kind == KIND}
         self.core.kinds.register(KIND, self._mark_recovering)
-        #: Groups of the launch that are being deployed.
-        self._of_launch: set[str] = set()
-
-    def waives_boot_needs(self, vm: Vm) -> bool:
-        return vm.group in self._of_launch or self.core.resume.is_resuming(vm)
 
     def _mark_recovering(self, task: Task) -> None:
         """Keep the VMs of an interrupted deployment, which the launch continues, to its task."""
@@ -111,8 +105,6 @@ class GroupDeployment(Launch):
         failures = [StartFailure(vm, refused[vm.number]) for vm in vms if vm.number in refused]
         wanted = [vm for vm in launching if vm.number not in refused]
         is_scheduled = all(vm.created_s for vm in deployment.vms)
-        if not is_scheduled:
-            self._of_launch.add(deployment.group)
         failures += await self._group_start.start(
             task,
             wanted,
@@ -120,8 +112,8 @@ class GroupDeployment(Launch):
             {vm.spec.name: vm.initial_host for vm in deployment.vms if vm.initial_host},
             # Nobody is there to repeat a scheduled start, whereas a launch has to end.
             repeats=is_scheduled,
+            skips_boot=not is_scheduled,
         )
-        self._of_launch.discard(deployment.group)
         self.start_failures.update({failure.vm.name: failure.reason for failure in failures})
         if refused:
             self._fail(deployment, summary(failures, len(vms)))

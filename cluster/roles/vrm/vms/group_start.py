@@ -49,18 +49,20 @@ class GroupStart:
         *,
         repeats: bool = False,
         only_on: Host | None = None,
+        skips_boot: bool = False,
     ) -> list[StartFailure]:
         """Start ``vms``, which are settled; return the failures, also reported by events.
 
         ``progress`` is called with the share that runs. VMs start on their ``initial`` hosts, by
         name, where these can take them. With ``repeats``, interrupted starts are tried again.
-        With ``only_on``, they start on that host or not at all.
+        With ``only_on``, they start on that host or not at all. With ``skips_boot``, their guests
+        are up at once.
         """
         failures: list[StartFailure] = []
         with self.core.store.transaction():
             operations = self._begin(task, vms, failures)
         for operation in operations:
-            operation.only_on = only_on
+            operation.only_on, operation.skips_boot = only_on, skips_boot
         before = len(vms) - len(operations)
         failures += await self.starter.start(
             operations, lambda running: progress((before + running) / len(vms)), initial

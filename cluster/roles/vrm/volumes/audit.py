@@ -16,12 +16,12 @@ from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeS
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import volume_audit_pb2 as pb
 from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditServicer
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError
 from fusion.hosts.states import HostState
 from fusion.spec import VolumeSpec
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.volume_audit import Difference, Placed, of_swap_files, on_array
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.states import vm_id
 
 

@@ -16,10 +16,10 @@ from cluster.rpc.swap_files import files_from_message
 from cluster.rpc.v1 import volume_audit_pb2 as pb
 from cluster.rpc.v1.volume_audit_pb2_grpc import ArrayAuditStub, HostVolumesStub
 from cluster.runtime.network import Network, Stubs
+from fusion.base.volume_id import VolumeId
 from fusion.spec import VolumeSpec
 from fusion.storage.swap_files import SwapFile
 from fusion.storage.volume_audit import Placed
-from fusion.storage.volume_id import VolumeId
 
 #: Longest time limit of a question: the operator's call has to outlast it.
 LONGEST_WAIT_S = 5.0

@@ -13,8 +13,8 @@ from cluster.rpc.convert import volume_to_message
 from cluster.rpc.v1 import agent_pb2, storage_pb2, volumes_pb2_grpc
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.runtime.network import Network
+from fusion.base.volume_id import VolumeId
 from fusion.spec import VolumeSpec
-from fusion.storage.volume_id import VolumeId
 
 #: Time limit of moves and copies on one array; broken connections end earlier.
 MOVE_LIMIT_S = 600.0
@@ -61,9 +61,9 @@ class VolumeArrays(ArrayCalls[volumes_pb2_grpc.ArrayVolumesStub]):
         request = pb.ResizeVolumeRequest(volume=_id(volume_id), size_bytes=size_bytes)
         await self._call(spec.array, lambda stub: stub.ResizeVolume, request)
 
-    async def allocated_bytes(self, array: str) -> dict[VolumeId, int]:
-        """Return the space that each volume on ``array`` takes."""
-        request = pb.ListVolumesRequest()
+    async def allocated_bytes(self, array: str, volumes: Iterable[VolumeId]) -> dict[VolumeId, int]:
+        """Return the space of each of ``volumes``, or of each on ``array`` if that is empty."""
+        request = pb.ListVolumesRequest(volumes=map(_id, volumes))
         reply = await self._call(array, lambda stub: stub.ListVolumes, request)
         ids = map(VolumeId, reply.number, reply.index)
         return dict(zip(ids, reply.allocated_bytes, strict=True))
@@ -78,9 +78,9 @@ class VolumeArrays(ArrayCalls[volumes_pb2_grpc.ArrayVolumesStub]):
         request = _of_snapshot(snapshot)
         await self._call(snapshot.array, lambda stub: stub.DropVolumeSnapshot, request)
 
-    async def stored_bytes(self, array: str) -> dict[int, int]:
-        """Return the space of each snapshot of a single volume on ``array``, by number."""
-        request = pb.ListVolumeSnapshotsRequest()
+    async def stored_bytes(self, array: str, volumes: Iterable[VolumeId]) -> dict[int, int]:
+        """Return the space of each snapshot of the single ``volumes``, by number."""
+        request = pb.ListVolumeSnapshotsRequest(volumes=map(_id, volumes))
         reply = await self._call(array, lambda stub: stub.ListVolumeSnapshots, request)
         return dict(zip(reply.snapshot, reply.stored_bytes, strict=True))
 

@@ -27,9 +27,9 @@ from cluster.roles.vrm.volumes.volume_log import LooseVolume, VolumeLog, VolumeS
 from cluster.runtime.hooks import Event
 from cluster.runtime.interruption import Interruption
 from fusion.base.reasons import caused_by
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, Refused
 from fusion.spec import VolumeSpec
-from fusion.storage.volume_id import VolumeId
 
 #: Kind of the tasks that copy into a volume which exists.
 COPY = "volume.copy"

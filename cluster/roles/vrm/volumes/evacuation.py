@@ -26,13 +26,14 @@ from cluster.roles.vrm.volumes.orders import VolumeOrders
 from cluster.roles.vrm.volumes.room import Room
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeState
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.quiet import SkipConditions
 from fusion.base.names import some_of
 from fusion.base.reasons import LackOfRoom, caused_by
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.storage.evacuation import Space, choose_targets
 from fusion.storage.growth import datastore_of
 from fusion.storage.used_data import data_of_no_volume
-from fusion.storage.volume_id import VolumeId
 from fusion.units import MIB, format_size
 from fusion.vms.states import TRANSIENT, VmState, vm_id
 
@@ -96,13 +97,13 @@ class Evacuations:
     def __post_init__(self) -> None:
         self._under_way: dict[str, _Evacuation] = {}
         self.core.kinds.register(EVACUATE, self._resume, self.cancel)
-        self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
+        self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
 
-    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
+    def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         is_copying = self.orders.moves.used_data.is_running
         for evacuation in self._under_way.values():
             if evacuation.moves and all(map(is_copying, evacuation.moves.values())):
-                tasks.add(evacuation.task)
+                conditions.waiting_tasks.add(evacuation.task)
 
     def volumes_left(self) -> dict[tuple[str], int]:
         """Return the number of volumes on each datastore that is being emptied."""

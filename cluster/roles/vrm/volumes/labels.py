@@ -8,8 +8,8 @@ from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1.common_pb2 import Label
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.rules import label_violations
 
 

@@ -14,8 +14,8 @@ from cluster.roles.vrm.volumes.checks import VolumeChecks
 from cluster.roles.vrm.volumes.plugging import VolumePlugging
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog
 from fusion.errors import FusionError, InvalidInput
+from fusion.settings.disk_loads import DiskLoad, VolumeQos
 from fusion.spec import VolumeSpec
-from fusion.storage.load_spec import DiskLoad, VolumeQos
 from fusion.storage.volume_audit import limits_text, load_text
 from fusion.vms.rules import load_violations, qos_violations
 

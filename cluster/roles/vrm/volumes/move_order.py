@@ -8,8 +8,8 @@ from dataclasses import asdict, dataclass, replace
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.volumes.volume_log import FoundVolume
 from fusion.base.reasons import LackOfRoom, is_lack_of_room
+from fusion.base.volume_id import VolumeId
 from fusion.spec import VolumeSpec
-from fusion.storage.volume_id import VolumeId
 
 
 @dataclass(frozen=True, slots=True)

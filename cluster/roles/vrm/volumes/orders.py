@@ -283,7 +283,7 @@ class VolumeOrders:
         if name:
             for violation in name_violations(name):
                 raise InvalidInput(str(violation))
-            if name in {found.spec.name for found in self.log.all()} or name.startswith("vol-"):
+            if self.log.known(name) or name.startswith("vol-"):
                 raise InvalidInput(f"name: volume {name} already exists; choose another name")
         return self._placed(replace(wanted, name=name, data_bytes=0), vm)
 

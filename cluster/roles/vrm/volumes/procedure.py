@@ -22,10 +22,10 @@ from cluster.roles.vrm.volumes.shared_detachment import SharedDetachment
 from cluster.roles.vrm.volumes.unlinking import Unlinking
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, LooseVolume, VolumeLog, VolumeState
 from fusion.base.reasons import caused_by
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError
 from fusion.spec import VmSpec
 from fusion.storage.attached_volumes import with_volume
-from fusion.storage.volume_id import VolumeId
 from fusion.units import format_size
 
 #: Kinds of tasks. Their mode begins with the identity of the volume; the number of the VM follows

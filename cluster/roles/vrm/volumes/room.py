@@ -10,12 +10,12 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.volumes.clients import VolumeArrays
 from cluster.roles.vrm.volumes.volume_log import FoundVolume
 from fusion.base.reasons import LackOfRoom
+from fusion.base.volume_id import VolumeId
 from fusion.errors import Refused
 from fusion.storage.attached_volumes import is_first
 from fusion.storage.evacuation import Space
 from fusion.storage.pool_spec import Condition
 from fusion.storage.swap_files import swap_bytes
-from fusion.storage.volume_id import VolumeId
 from fusion.units import format_size
 from fusion.vms.states import VmState
 
@@ -37,9 +37,9 @@ class Room:
             for each in reply.datastores
         ]
 
-    async def uses(self, array: str) -> Mapping[VolumeId, int]:
-        """Return the space that each volume on ``array`` takes."""
-        return await self.arrays.allocated_bytes(array)
+    async def uses(self, array: str, *volumes: VolumeId) -> Mapping[VolumeId, int]:
+        """Return the space that each of ``volumes`` takes, by default each on ``array``."""
+        return await self.arrays.allocated_bytes(array, volumes)
 
     def needed_bytes(self, found: FoundVolume, uses: Mapping[VolumeId, int]) -> int:
         """Return the space of a volume, and of the swap file that follows a first one."""
@@ -56,7 +56,7 @@ class Room:
         Raises ``Refused`` if that and ``taken_bytes`` would fill it, and freeze its VMs.
         """
         self.check_served(found, datastore)
-        needed_bytes = self.needed_bytes(found, await self.uses(found.spec.array))
+        needed_bytes = self.needed_bytes(found, await self.uses(found.spec.array, found.id))
         for space in await self.spaces(array):
             free_bytes = space.free_bytes - taken_bytes
             if space.name == datastore and free_bytes < needed_bytes:

@@ -26,10 +26,10 @@ from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1 import volumes_pb2_grpc, vrm_pb2
 from cluster.rpc.v1.common_pb2 import Label
 from cluster.rpc.v1.snapshots_pb2 import SnapshotState
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, InvalidInput
 from fusion.spec import VolumeSpec
 from fusion.storage.attached_volumes import id_of
-from fusion.storage.volume_id import VolumeId
 from fusion.units import MAX_SIZE_BYTES
 
 _STATES = {state: pb.VolumeState.Value(f"VOLUME_STATE_{state.name}") for state in VolumeState}
@@ -153,15 +153,13 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
     async def ListVolumeSnapshots(
         self, request: pb.ListVolumeSnapshotsQuery
     ) -> pb.ListVolumeSnapshotsAnswer:
-        only = self.volumes.log.find(request.volume).id if request.volume else None
-        found = [
-            each
-            for each in self.volumes.snapshot_log.all()
-            if not each.hidden and only in (None, each.volume)
-        ]
-        names = {volume.id: volume.spec.name for volume in self.volumes.log.all()} if found else {}
-        arrays = () if request.without_sizes else (each.array for each in found)
-        uses = await self._ask_each(arrays, self.volumes.arrays.stored_bytes)
+        log, snapshots = self.volumes.log, self.volumes.snapshot_log
+        only = log.find(request.volume).id if request.volume else None
+        listed = snapshots.of_volume(only) if only else snapshots.all(request.uuid)
+        found = [each for each in listed if not each.hidden]
+        names = {each.volume: log.find(str(each.volume)).spec.name for each in found}
+        places = () if request.without_sizes else ((each.array, each.volume) for each in found)
+        uses = await self._ask_each(places, self.volumes.arrays.stored_bytes)
         return pb.ListVolumeSnapshotsAnswer(
             snapshots=[
                 pb.VolumeSnapshotEntry(
@@ -191,8 +189,8 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
             ]
         else:
             found = list(self.volumes.log.all())
-        arrays = () if request.without_use else (volume.spec.array for volume in found)
-        uses = await self._ask_each(arrays, self.volumes.arrays.allocated_bytes)
+        places = () if request.without_use else ((each.spec.array, each.id) for each in found)
+        uses = await self._ask_each(places, self.volumes.arrays.allocated_bytes)
         entries = [
             _entry(volume, uses.get(volume.spec.array, {}), self.volumes.labels.of(volume.id))
             for volume in found
@@ -218,17 +216,21 @@ class VolumesService(volumes_pb2_grpc.VolumesServicer):
             entry.disk.CopyFrom(disk_to_message(load))
 
     async def _ask_each[Key](
-        self, arrays: Iterable[str], question: Callable[[str], Awaitable[dict[Key, int]]]
+        self,
+        places: Iterable[tuple[str, VolumeId]],
+        question: Callable[[str, Iterable[VolumeId]], Awaitable[dict[Key, int]]],
     ) -> dict[str, dict[Key, int]]:
-        """Return the answer of each array; an empty one for those that are silent."""
+        """Ask each array about its volumes in ``places``; a silent array has an empty answer."""
+        names: dict[str, dict[VolumeId, None]] = {}
+        for array, volume_id in places:
+            names.setdefault(array, {})[volume_id] = None
 
         async def ask(array: str) -> dict[Key, int]:
             try:
-                return await question(array)
+                return await question(array, names[array])
             except FusionError:
                 return {}
 
-        names = list(dict.fromkeys(arrays))
         if not names:  # waits for nothing, as readers of simulated runs need it
             return {}
         return dict(zip(names, await asyncio.gather(*map(ask, names)), strict=True))

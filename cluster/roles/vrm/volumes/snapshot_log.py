@@ -10,10 +10,11 @@ from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.roles.vrm.tasks.table import Table
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog
+from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
+from fusion.base.volume_id import VolumeId
 from fusion.errors import NotFound, Refused
 from fusion.spec import VolumeSpec
-from fusion.storage.volume_id import VolumeId
 
 #: States of these snapshots: no volume returns to one.
 _STATES = (SnapshotState.CREATING, SnapshotState.READY, SnapshotState.DELETING)
@@ -59,20 +60,21 @@ class VolumeSnapshotLog:
         self._clock = core.clock
         self._volumes = volumes
         self._snapshots: dict[int, VolumeSnapshot] = {}
+        self._by_volume = KeyIndex[VolumeId, int]()
+        self._by_uuid = KeyIndex[str, int]()
         self._table = Table(core.store, "volume_snapshots", VolumeSnapshot, _STORED)
         for snapshot in self._table.read("ORDER BY number"):
-            self._snapshots[snapshot.number] = snapshot
+            self._keep(snapshot)
         self._forget_deleted()
 
-    def all(self) -> Sequence[VolumeSnapshot]:
-        """Return the snapshots of volumes that exist."""
-        if not self._snapshots:
-            return ()
-        there = {volume.id for volume in self._volumes.all()}
-        return [each for each in self._snapshots.values() if each.volume in there]
+    def all(self, uuid: str = "") -> Sequence[VolumeSnapshot]:
+        """Return the snapshots of volumes that exist: all, or those whose name is ``uuid``."""
+        numbers = self._by_uuid.get(_digits(uuid)) if uuid else self._snapshots
+        found = (self._snapshots[number] for number in numbers)
+        return [each for each in found if self._volumes.known(each.volume)]
 
     def of_volume(self, volume_id: VolumeId) -> Sequence[VolumeSnapshot]:
-        return [each for each in self._snapshots.values() if each.volume == volume_id]
+        return [self._snapshots[number] for number in self._by_volume.get(volume_id)]
 
     def totals(self) -> dict[tuple[str], int]:
         """Return the number of snapshots by state, without those for copies."""
@@ -115,9 +117,14 @@ class VolumeSnapshotLog:
             size_bytes=volume.size_bytes,
             hidden=hidden,
         )
-        self._snapshots[snapshot.number] = snapshot
+        self._keep(snapshot)
         self._table.put(snapshot)
         return snapshot
+
+    def _keep(self, snapshot: VolumeSnapshot) -> None:
+        self._snapshots[snapshot.number] = snapshot
+        self._by_volume.put(snapshot.number, [snapshot.volume])
+        self._by_uuid.put(snapshot.number, [_digits(snapshot.name)])
 
     def set_state(self, snapshot: VolumeSnapshot, state: SnapshotState) -> None:
         snapshot.state = state
@@ -126,6 +133,8 @@ class VolumeSnapshotLog:
     def remove(self, snapshot: VolumeSnapshot) -> None:
         """Delete the record of a snapshot that its array no longer has."""
         if self._snapshots.pop(snapshot.number, None) is not None:
+            self._by_volume.remove(snapshot.number)
+            self._by_uuid.remove(snapshot.number)
             self._store.write("DELETE FROM volume_snapshots WHERE number = ?", (snapshot.number,))
 
     def _forget_deleted(self) -> None:
@@ -133,3 +142,7 @@ class VolumeSnapshotLog:
         there = {snapshot.number for snapshot in self.all()}
         for snapshot in [each for each in self._snapshots.values() if each.number not in there]:
             self.remove(snapshot)
+
+
+def _digits(uuid: str) -> str:
+    return uuid.replace("-", "").lower()

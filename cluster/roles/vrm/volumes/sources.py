@@ -13,11 +13,11 @@ from cluster.roles.vrm.volumes.checks import VolumeChecks
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshot, VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog
 from fusion.base.names import suggestion
+from fusion.base.volume_id import VolumeId
 from fusion.errors import InvalidInput, NotFound
 from fusion.programs.data import NotWithProgram
 from fusion.spec import VolumeSpec
 from fusion.storage.attached_volumes import id_of, volumes_in
-from fusion.storage.volume_id import VolumeId
 
 
 @dataclass(frozen=True, slots=True)

@@ -53,7 +53,6 @@ class UsedDataCopies:
         self._under_way: dict[Task, DataCopy] = {}
         self._ended_s = -math.inf
         self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
-        self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
 
     @property
     def is_busy(self) -> bool:
@@ -147,10 +146,8 @@ class UsedDataCopies:
         order = replace(MoveOrder.of(task), data_left_bytes=left_bytes, has_room=True)
         self.core.tasks.set_mode(task, order.packed())
 
-    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
-        tasks.update(filter(self.is_running, self._under_way))
-
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
+        conditions.waiting_tasks.update(task for task in self._under_way if self.is_running(task))
         for copy in self._under_way.values():
             if not copy.is_stalled:
                 ends_in_s = self._model.ends_s(copy) - self.core.clock.now()

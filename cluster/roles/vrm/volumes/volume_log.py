@@ -26,11 +26,12 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.rpc.convert import volume_from_message, volume_to_message
 from cluster.rpc.v1 import common_pb2
+from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
+from fusion.base.volume_id import VolumeId
 from fusion.errors import NotFound, Refused
 from fusion.spec import VolumeSpec
 from fusion.storage.attached_volumes import id_of, with_volume
-from fusion.storage.volume_id import VolumeId
 
 
 class VolumeState(StrEnum):
@@ -142,6 +143,9 @@ class VolumeLog:
         }
         self._table = Table(core.store, "volumes", LooseVolume, forms=forms)
         self._loose = {each.id: each for each in self._table.read("ORDER BY number, place")}
+        self._loose_by_name = KeyIndex[str, VolumeId]()
+        for loose in self._loose.values():
+            self._loose_by_name.put(loose.id, [loose.spec.name])
         self._share_table = Table(core.store, "moving_shares", LooseVolume, forms=forms)
         shares = self._share_table.read("ORDER BY number, place, vm_number")
         self._shares = {(each.id, each.vm_number): each for each in shares}
@@ -156,7 +160,7 @@ class VolumeLog:
 
     def totals(self) -> dict[tuple[str], int]:
         """Return the number of volumes that are not attached, by state."""
-        found = [volume.state for volume in self._volumes_with_rows()]
+        found = [self._shown(loose).state for loose in self._loose.values()]
         states = (state for state in VolumeState if state is not VolumeState.ATTACHED)
         return {(state.value,): found.count(state) for state in states}
 
@@ -203,7 +207,10 @@ class VolumeLog:
         """Iterate over all volumes, first those of VMs."""
         for vm in self._inventory.vms.values():
             yield from (volume for volume in self.of_vm(vm) if not volume.spec.shared)
-        yield from self._volumes_with_rows()
+        yield from map(self._shown, self._loose.values())
+
+    def count(self) -> int:
+        return len(self._inventory.catalog.by_own_volume) + len(self._loose)
 
     def titles_on(self, host: str) -> list[str]:
         """Return the local volumes of a host with their VMs, but for those of its own VMs."""
@@ -211,30 +218,18 @@ class VolumeLog:
         found = (it for it in local if it.vm is None or not it.vm.spec.belongs_to_host)
         return [f"{it.title} of VM {it.vm.name}" if it.vm else it.title for it in found]
 
-    def _volumes_with_rows(self) -> Iterator[FoundVolume]:
-        """Iterate over the loose and the shared volumes, in the states that operators see."""
-        members_by_volume = self._members_by_volume() if self.count_shared() else {}
-        share_states = {share.id: share.state for share in self._shares.values()}
-        for loose in self._loose.values():
-            members = tuple(members_by_volume.get(loose.id, ()))
-            settled_state = VolumeState.ATTACHED if members else loose.state
-            yield FoundVolume(
-                id=loose.id,
-                spec=loose.spec,
-                state=share_states.get(loose.id, settled_state),
-                vm=self._inventory.vms.get(loose.vm_number),
-                index=loose.index,
-                members=members,
-            )
+    def _shown(self, loose: LooseVolume) -> FoundVolume:
+        """Return a loose or shared volume, in the state that operators see."""
+        members = self._members(loose.id)
+        states = [VolumeState.ATTACHED if members else loose.state]
+        states += (share.state for share in self.moving_shares(loose.id))
+        vm = self._inventory.vms.get(loose.vm_number)
+        return FoundVolume(loose.id, loose.spec, states[-1], vm, loose.index, members)
 
-    def _members_by_volume(self) -> dict[VolumeId, list[Vm]]:
-        """Return the VMs of each shared volume that has some."""
-        found: dict[VolumeId, list[Vm]] = {}
-        for vm in self._inventory.vms.values():
-            for volume in vm.spec.volumes:
-                if volume.shared and volume.id is not None:
-                    found.setdefault(volume.id, []).append(vm)
-        return found
+    def _members(self, volume_id: VolumeId) -> tuple[Vm, ...]:
+        """Return the VMs of a shared volume."""
+        numbers = self._inventory.catalog.by_shared_volume.get(volume_id)
+        return tuple(self._inventory.vms[number] for number in numbers)
 
     def of_vm(self, vm: Vm) -> Iterator[FoundVolume]:
         """Iterate over the volumes that are attached to ``vm``."""
@@ -242,13 +237,28 @@ class VolumeLog:
             volume_id = id_of(vm.number, index, volume)
             yield FoundVolume(volume_id, volume, VolumeState.ATTACHED, vm=vm, index=index)
 
+    def known(self, key: str | VolumeId) -> FoundVolume | None:
+        """Return the volume with this name or identity, if there is one."""
+        catalog = self._inventory.catalog
+        if isinstance(key, str) and str(parsed := VolumeId.parse(key)) == key:
+            key = parsed or key
+        if isinstance(key, str):
+            owners, rows = catalog.by_volume_name.get(key), self._loose_by_name.get(key)
+        else:
+            owners, rows = catalog.by_own_volume.get(key), [key]
+        for number in owners:
+            for volume in self.of_vm(self._inventory.vms[number]):
+                if key in (volume.id, volume.spec.name) and not volume.spec.shared:
+                    return volume
+        return (
+            self._shown(self._loose[rows[0]]) if key and rows and rows[0] in self._loose else None
+        )
+
     def find(self, name: str) -> FoundVolume:
         """Return the volume with this name or identity. Raises ``NotFound``."""
-        names: list[str] = []
-        for volume in self.all():
-            if name in (volume.spec.name, str(volume.id)) and name:
-                return volume
-            names += [volume.spec.name] if volume.spec.name else []
+        if volume := self.known(name):
+            return volume
+        names = filter(None, (volume.spec.name for volume in self.all()))
         hint = suggestion(name, names, "'fusion volume list' shows all volumes")
         raise NotFound(f"volume {name!r} not found; {hint}")
 
@@ -273,6 +283,7 @@ class VolumeLog:
         loose.state = state
         loose.vm_number = vm_number
         self._table.put(loose)
+        self._loose_by_name.put(volume_id, [spec.name])
         self._update_moving_arrays(former_vm_number)
         self._update_moving_arrays(vm_number)
         return loose
@@ -304,7 +315,7 @@ class VolumeLog:
         with self._store.transaction():
             common_spec = replace(spec, id=volume_id, index=0, partition_offset=0)
             self.put(volume_id, common_spec, self._loose[volume_id].state)
-            for vm in self._members_by_volume().get(volume_id, ()):
+            for vm in self._members(volume_id):
                 for attached in self.of_vm(vm):
                     if attached.id == volume_id:
                         member_spec = replace(
@@ -331,6 +342,7 @@ class VolumeLog:
             )
         else:
             del self._loose[loose.id]
+            self._loose_by_name.remove(loose.id)
             self._store.write("DELETE FROM volumes WHERE number = ? AND place = ?", loose.id)
         self._update_moving_arrays(loose.vm_number)
 

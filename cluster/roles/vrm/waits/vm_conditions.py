@@ -14,8 +14,8 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.guest_waits import thin_datastores
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
+from fusion.settings.guest_faults import GuestFaultResponse
 from fusion.vms.boot_needs import NeedMatcher
-from fusion.vms.guest_faults.faults import GuestFaultResponse
 from fusion.vms.states import VmAction, VmState
 
 _BOOTING = (VmState.STARTING, VmState.FAULT_RESUMING, VmState.REBOOTING)

@@ -65,7 +65,7 @@ class WaitWatch:
         core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
-        self._checked_s += skip.lasting_s
+        self._checked_s = skip.moved(self._checked_s)
 
     def update_soon(self) -> None:
         """Update once for all changes of this step."""

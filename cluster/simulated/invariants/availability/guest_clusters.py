@@ -13,9 +13,9 @@ from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.availability.guest_clusters.roles import Role
 from fusion.availability.guest_clusters.spec import GuestClusterSpec
+from fusion.base.volume_id import VolumeId
 from fusion.errors import NotFound
 from fusion.spec import Datacenter
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.guest.ledger import EntrySet
 
 

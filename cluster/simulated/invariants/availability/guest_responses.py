@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
-from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.settings.guest_faults import GuestFaultResponse
 from fusion.vms.states import vm_id
 
 

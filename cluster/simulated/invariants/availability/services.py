@@ -14,9 +14,9 @@ from cluster.roles.vrm.services.watch import ServiceWatch
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import HostProcess, Instances
 from fusion.availability.services.clients import frequent
-from fusion.availability.services.spec import ServiceGroup, in_order, vms_of
 from fusion.availability.services.states import State
 from fusion.fleet.view import STATES
+from fusion.settings.services import ServiceGroup, in_order, vms_of
 from fusion.spec import Datacenter
 from fusion.vms.states import VmState
 

@@ -10,7 +10,7 @@ from cluster.simulated.invariants.hosts.granted import Frame, Frames, Granted, P
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import HostProcess
 from fusion.arrays import Bools, Floats, Ints, grown, places, some
-from fusion.hosts.compute.spec import BOTH_THREADS
+from fusion.settings.scheduler import BOTH_THREADS
 from fusion.spec import HostSpec
 from fusion.units import format_mhz, format_size
 from fusion.vms.states import vm_id

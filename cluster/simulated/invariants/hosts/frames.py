@@ -9,7 +9,7 @@ from cluster.simulated.invariants.scene import HELD, HostProcess
 from fusion.arrays import Ints, places
 from fusion.fleet.frames import MemoryUse
 from fusion.fleet.view import FleetView
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.spec import HostSpec
 from fusion.units import format_size
 from fusion.vms.states import vm_id

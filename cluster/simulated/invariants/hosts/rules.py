@@ -18,8 +18,8 @@ from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
 from fusion.arrays import Bools, Ints, some
 from fusion.policy.balancing.estimates import automation_of
-from fusion.policy.balancing.settings import Automation, Rule, RuleKind
 from fusion.policy.rules import Tenancy, rules_of, sentence, why_broken
+from fusion.settings.balancing import Automation, Rule, RuleKind
 from fusion.spec import ClusterSpec
 from fusion.vms.states import vm_id
 

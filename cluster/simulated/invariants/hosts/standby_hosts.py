@@ -5,7 +5,7 @@ from __future__ import annotations
 from cluster.roles.vrm.api.inspection import InventorySnapshot
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
-from fusion.policy.balancing.settings import Automation
+from fusion.settings.balancing import Automation
 from fusion.vms.states import vm_id
 
 

@@ -13,7 +13,7 @@ from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.networks.switching.addressing import parse_address, parse_network
 from fusion.networks.switching.config import Direction, NetworkConfig, PortMode, SecurityRule
 from fusion.networks.switching.ports import Port
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 if TYPE_CHECKING:
     from cluster.roles.agent.traffic.batch import Ends

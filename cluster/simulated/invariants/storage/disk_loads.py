@@ -33,7 +33,7 @@ class DiskLoads(Invariant):
                 continue
             loads = role.facts.disk_loads(scene.roles_s)
             keys = loads.keys()
-            order = np.argsort(keys)
+            order = np.argsort(keys, kind="stable")
             keys, numbers = keys[order], loads.vm_number[order]
             for vm in numbers[1:][keys[1:] == keys[:-1]].tolist():
                 report(vm_id(vm), text=f"array {array} counts the disk load of {vm_id(vm)} twice")

@@ -11,6 +11,7 @@ from cluster.roles.storage.store import Write
 from cluster.roles.storage.write_order import Sender
 from cluster.roles.vrm.volumes.volume_log import VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from fusion.base.volume_id import VolumeId
 from fusion.spec import Datacenter
 from fusion.storage.attachments import Attachment
 from fusion.storage.reservations import (
@@ -21,7 +22,6 @@ from fusion.storage.reservations import (
     ReservationType,
 )
 from fusion.storage.shared_volumes import SharedVolume
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.states import vm_id
 
 

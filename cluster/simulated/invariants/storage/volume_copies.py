@@ -10,8 +10,8 @@ from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.roles.vrm.volumes.copies import CopyOrder
 from cluster.roles.vrm.volumes.volume_log import LooseVolume, VolumeState
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from fusion.base.volume_id import VolumeId
 from fusion.storage.attached_volumes import id_of
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.states import vm_id
 
 

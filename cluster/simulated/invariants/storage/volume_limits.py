@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from fusion.settings.disk_loads import most_operations_s
 from fusion.spec import Datacenter
-from fusion.storage.load_spec import most_operations_s
 from fusion.storage.volume_audit import on_host
 from fusion.vms.states import VmState, vm_id
 

@@ -12,9 +12,9 @@ from cluster.roles.vrm.volumes.volume_log import VolumeState
 from cluster.simulated.invariants.acknowledgements import Acknowledgements
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.site_history import was_given_up
+from fusion.base.volume_id import VolumeId
 from fusion.spec import indexed
 from fusion.storage.attached_volumes import id_of
-from fusion.storage.volume_id import VolumeId
 from fusion.vms.guest.ledger import EntrySet
 from fusion.vms.states import VmState
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, active_alarm, news_period
 from cluster.telemetry.observe.timing import RuleTimes, over_window
-from fusion.hosts.compute.spec import LEAST_RUN_S
+from fusion.settings.scheduler import LEAST_RUN_S
 
 #: Time for which a cluster has to be at risk. The VRM calculates that only once a minute, so a
 #: passing state, such as a host that is silent for seconds, is reported for that long.

@@ -11,11 +11,11 @@ from cluster.telemetry.state_history.accounts.rows import account_row, estimate_
 from cluster.telemetry.state_history.accounts.totals import AccountTotals
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.source import Row, end_of
-from fusion.availability.services.spec import vms_of, with_needed
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.waits import Wait
+from fusion.settings.services import vms_of, with_needed
 from fusion.spec import Datacenter
 
 #: Time after its end in which late facts may still change an outage.
@@ -50,8 +50,6 @@ class AccountTables:
 
     async def follow(self, now_s: float, waits: Sequence[Wait], patch: Patch) -> None:
         """Add the changes to a ``patch`` that has those of all other tables."""
-        if self._sampled_s == -math.inf:
-            patch.facts["has_accounts"] = True
         self._put_waits(waits, patch)
         if await self._sources.follow(now_s, patch):
             self._changed_s = now_s

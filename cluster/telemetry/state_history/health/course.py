@@ -6,6 +6,7 @@ import math
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from cluster.telemetry.state_history.accounts.rows import wait_of
@@ -49,10 +50,10 @@ def conditions_of(
         for period in host_periods(source, frozenset({shown})):
             yield sort, period.name, period.from_s, period.to_s
     for row in source.table("services").values():
-        # Downtimes have the exact instants; in older records, a row begins and ends later.
+        # Only downtimes say that a service is down, since rows are shifted to match samples.
         state = "up" if row["state"] in SERVICE_DOWN else row["state"]
         yield "measured", (row["name"], state), row["began"] - 0.05, end_of(row["ended"]) - 0.05
-        if state == "unknown" and not row.get("launching", True):
+        if state == "unknown" and not row["launching"]:
             yield "unmeasured", row["name"], row["began"], end_of(row["ended"])
     yield from _service_outages(source, downtimes)
     for gap in source.table("gaps").values():
@@ -63,6 +64,8 @@ def conditions_of(
         about = row["vm"] or row["host"] or row["object"] or row["cluster"]
         alarm = ActiveAlarm(row["name"], row["level"], about, row["meaning"], row["raised"])
         yield "alarm", alarm, row["raised"], end_of(row["cleared"])
+    for row in source.table("down_vms").values():  # counts of VMs whose waits are unknown
+        yield "down VMs", VmCounts(**row["counts"]), row["began"], end_of(row["ended"])
     for from_s, to_s in source.facts.get("gateway_away", ()):
         yield "gateway away", None, round(from_s, 3), round(end_of(to_s), 3)
     for sort, value, row in _sampled_troubles(source):
@@ -82,8 +85,6 @@ def _service_outages(
 
 def _recovery_estimates(source: Source) -> Iterator[Condition]:
     """Yield the recovery estimates of each account. The first counts from its beginning."""
-    if not source.has_accounts:
-        yield "without accounts", None, -math.inf, math.inf
     for row in source.table("accounts").values():
         later_s = (estimate["began"] for estimate in row["outlooks"][1:])
         edges_s = [row["began"], *later_s, end_of(row["ended"])]
@@ -152,16 +153,8 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
     values = defaultdict[str, list[Any]](list)
     for sort, value, _, _ in active:
         values[sort].append(value)
-    vms = VmCounts(starting=count_of(counts, VmDisplayState.WAITS, VmDisplayState.BOOTS))
-    if values["without accounts"]:
-        restarting = min(vms.starting, len(values[LossKind.RESTART]))
-        vms = VmCounts(
-            silent=count_of(counts, VmDisplayState.SILENT),
-            frozen=count_of(counts, VmDisplayState.FROZEN),
-            restarting=restarting,
-            abandoned=count_of(counts, VmDisplayState.ABANDONED),
-            starting=vms.starting - restarting,
-        )
+    down = next(iter(values["down VMs"]), VmCounts())
+    starting = count_of(counts, VmDisplayState.WAITS, VmDisplayState.BOOTS) - down.restarting
     return Observations(
         services=dict(values["measured"]) | dict(values["downtime"]),
         has_unmeasured=bool(values["unmeasured"]),
@@ -169,7 +162,7 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
         unanswered=list(dict.fromkeys(values[LossKind.CLIENT])),
         accounts=[_open_account(row, estimate, counts[0]) for row, estimate in values["account"]],
         recent_outages=values["recent outage"],
-        vms=vms,
+        vms=replace(down, starting=starting),
         programs=ProgramTroubles(
             failing_probes=values["probe failing"],
             ended=values["program ended"],

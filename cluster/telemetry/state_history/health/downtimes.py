@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 
-from cluster.telemetry.state_history.health.older_downtimes import older_downtimes
 from cluster.telemetry.state_history.source import Source, end_of
 from fusion.availability.services.outages import OutagePeriod, extend
 from fusion.availability.services.states import State
@@ -15,12 +14,9 @@ def downtimes_of(source: Source) -> dict[str, list[OutagePeriod]]:
     """Return the steps of each service that ended after the first sample, or last."""
     rows = sorted(source.table("services").values(), key=lambda row: row["began"])
     found: dict[str, list[OutagePeriod]] = {}
-    if rows and "lost" in rows[0]:
-        for row in (row for row in rows if State(row["state"]).is_outage):
-            step = OutagePeriod(row["began"], end_of(row["ended"]), row["share"], row["reason"])
-            extend(found.setdefault(row["name"], []), step)
-    else:
-        found = older_downtimes(source)
+    for row in (row for row in rows if State(row["state"]).is_outage):
+        step = OutagePeriod(row["began"], end_of(row["ended"]), row["share"], row["reason"])
+        extend(found.setdefault(row["name"], []), step)
     return {
         name: [step for step in steps if step.to_s > source.first_s]
         for name, steps in found.items()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
 from cluster.telemetry.state_history.health.losses import host_periods, together_s
@@ -28,8 +28,9 @@ class _Failure:
     accounts: list[str] = field(default_factory=list)
 
 
-def failure_rows(source: Source, accounts: Mapping[str, Row]) -> dict[str, Row]:
-    """Return the failures, each with the keys of its ``accounts``."""
+def failure_rows(source: Source) -> dict[str, Row]:
+    """Return the failures, each with the keys of its accounts."""
+    accounts = source.table("accounts")
     lost_hosts = _lost_hosts(source)
     found: list[_Failure] = []
     latest: dict[_Origin, _Failure] = {}
@@ -51,7 +52,7 @@ def failure_rows(source: Source, accounts: Mapping[str, Row]) -> dict[str, Row]:
 
 
 def _lost_hosts(source: Source) -> list[InjectedFault]:
-    """Return the failures of hosts that no fault explains, as after ``fusion host crash``."""
+    """Return the failures of hosts that no fault explains, as after a process was killed."""
     faults = [fault_of(row) for row in source.table("faults").values()]
     found: list[InjectedFault] = []
     for loss in sorted(host_periods(source, DOWN), key=lambda loss: loss.from_s):

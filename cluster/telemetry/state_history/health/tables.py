@@ -16,17 +16,9 @@ from cluster.telemetry.state_history.health.course import (
 from cluster.telemetry.state_history.health.downtimes import downtimes_of
 from cluster.telemetry.state_history.health.failures import failure_rows
 from cluster.telemetry.state_history.health.losses import platform_losses
-from cluster.telemetry.state_history.health.older_accounts import older_accounts
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
-from cluster.telemetry.state_history.source import (
-    Counts,
-    Row,
-    Source,
-    launch_end_s,
-    written,
-)
-from cluster.telemetry.state_history.states import VmDisplayState
+from cluster.telemetry.state_history.source import Counts, Row, Source, launch_end_s, written
 
 #: Tables, logs and facts on which health depends.
 _INPUTS = frozenset(
@@ -79,11 +71,7 @@ class HealthTables:
             for step in its
         }
         self._replace("downtimes", steps, patch)
-        accounts = source.table("accounts")
-        if not source.has_accounts:
-            accounts = older_accounts(source, losses, downtimes)
-            self._replace("accounts", accounts, patch)
-        self._replace("outages", failure_rows(source, accounts), patch)
+        self._replace("outages", failure_rows(source), patch)
         self._note_launch(counts, patch)
 
     def _note_launch(self, counts: Sequence[Counts], patch: Patch) -> None:
@@ -96,14 +84,9 @@ class HealthTables:
 
 
 def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the document of a whole run with the tables of health.
-
-    Its rows of ``counts`` get the display states that earlier versions did not have.
-    """
-    states = len(VmDisplayState)
-    counts = [[*row[:-1], *[0] * (states + 2 - len(row)), row[-1]] for row in document["counts"]]
-    about, tables, facts = document["about"], document["tables"], document["facts"]
+    """Return the document of a whole run with the tables of health."""
+    source = Source.of(document)
     patch = Patch({"health": {}, "outages": {}, "downtimes": {}})
-    HealthTables().add(Source(about, tables, document["logs"], facts, counts), counts, patch)
-    derived = {"tables": tables | patch.tables, "facts": patch.facts | facts, "counts": counts}
-    return {**document, **derived}
+    HealthTables().add(source, source.counts, patch)
+    tables, facts = document["tables"] | patch.tables, patch.facts | document["facts"]
+    return {**document, "tables": tables, "facts": facts}

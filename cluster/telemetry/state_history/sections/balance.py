@@ -10,6 +10,7 @@ from cluster.rpc.v1.balancing_pb2_grpc import BalancingStub, PlacementRulesStub
 from cluster.telemetry.state_history.sections.pace import Pace
 from cluster.telemetry.state_history.sections.section import Channel, Patch, instants
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
+from cluster.telemetry.vrm_records import VrmRecords
 
 #: States of recommendations that still change.
 _UNDER_WAY = ("open", "applied")
@@ -35,7 +36,7 @@ class Balance:
         self._plans = Pace(soonest=0, latest=2)
         self._clusters = StateTimeline("balance")
         self._open: dict[int, dict[str, Any]] = {}
-        self._last = 0
+        self._recommendations = VrmRecords(channel).recommendations
         self._hosts: list[str] = []
         self._loads: list[int] = []
         self._kept: set[float] = set()
@@ -68,12 +69,8 @@ class Balance:
             self._clusters.put(name, said, now_s, patch)
 
     async def _read_plans(self, patch: Patch) -> None:
-        after = min(self._open, default=self._last + 1) - 1
-        request = pb.ListRecommendationsRequest(after=after)
-        answer = await self._balancing.ListRecommendations(request)
-        rows = {each.number: _plan(each) for each in answer.recommendations}
+        rows = {each.number: _plan(each) for each in await self._recommendations.read_recent()}
         changed = {number: row for number, row in rows.items() if self._open.get(number) != row}
-        self._last = max(self._last, *rows, 0)
         self._open = {number: row for number, row in rows.items() if row["state"] in _UNDER_WAY}
         if changed:
             patch.tables["plans"] = {str(number): row for number, row in changed.items()}

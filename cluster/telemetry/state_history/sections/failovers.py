@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.telemetry.state_history.sections.followed import Followed
+from cluster.telemetry.kept_records import KeptRecords
 from cluster.telemetry.state_history.sections.section import Channel, Patch, instants
+from cluster.telemetry.vrm_records import has_ended
 
 PHASES = ("last_seen", "detected", "fenced", "queued", "placed", "started", "running")
 
@@ -22,24 +24,28 @@ class Failovers:
         self._vrm = VrmStub(channel)
         self._seen: tuple[int, int, int] | None = None
         self._last_takeover = 0
-        self._followed = Followed()
+        self._takeovers: Sequence[pb.FtTakeover] = ()  # of the last read
+        self._failovers = KeptRecords(self._ask, has_ended)
+        self._rows: dict[int, dict[str, Any]] = {}  # of the last read
 
     async def read(self, states: pb.States, patch: Patch) -> None:
         seen = states.generation, states.task_changes, states.pair_changes
-        if seen == self._seen and not self._followed.under_way:
+        if seen == self._seen and not self._failovers.under_way:
             return
-        query = pb.ListFailoversQuery(
-            after=self._followed.after, takeovers_after=self._last_takeover
-        )
-        answer = await self._vrm.ListFailovers(query)
-        if answer.takeovers or self._seen is None:
-            patch.tables["takeovers"] = {str(it.number): _takeover(it) for it in answer.takeovers}
+        rows = {each.number: _row(each) for each in await self._failovers.read_recent()}
+        if self._takeovers or self._seen is None:
+            patch.tables["takeovers"] = {str(it.number): _takeover(it) for it in self._takeovers}
+        patch.put_changed("failovers", self._rows, rows)
+        self._seen, self._rows = seen, rows
+
+    async def _ask(self, after: int, limit_s: float | None) -> Sequence[pb.Failover]:
+        """Return the later failovers. The same call brings the new takeovers."""
+        query = pb.ListFailoversQuery(after=after, takeovers_after=self._last_takeover)
+        answer = await self._vrm.ListFailovers(query, timeout=limit_s)
+        self._takeovers = answer.takeovers
         if answer.takeovers:
             self._last_takeover = answer.takeovers[-1].number
-        self._seen = seen
-        rows = {each.number: _row(each) for each in answer.failovers}
-        if changed := self._followed.changed(rows):
-            patch.tables["failovers"] = changed
+        return answer.failovers
 
 
 def _takeover(takeover: pb.FtTakeover) -> dict[str, Any]:

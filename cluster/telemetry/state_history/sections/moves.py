@@ -7,9 +7,8 @@ from typing import Any
 from cluster.rpc.migration_results import result_of, rounds_of
 from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import vrm_pb2 as pb
-from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.telemetry.state_history.sections.followed import Followed
 from cluster.telemetry.state_history.sections.section import Channel, Patch, instants, word
+from cluster.telemetry.vrm_records import VrmRecords
 from fusion.migration.result import transfer_phrases
 
 #: Seconds after which the progress within a round is sent again; pages continue it meanwhile.
@@ -20,19 +19,19 @@ class Moves:
     """The table ``moves``."""
 
     def __init__(self, channel: Channel) -> None:
-        self._vrm = VrmStub(channel)
+        self._migrations = VrmRecords(channel).migrations
         self._seen = (-1, -1)
-        self._followed = Followed()
+        self._rows: dict[int, dict[str, Any]] = {}  # of the last read
 
     async def read(self, states: pb.States, patch: Patch) -> None:
         seen = states.generation, states.task_changes
-        if seen == self._seen and not self._followed.under_way:
+        if seen == self._seen and not self._migrations.under_way:
             return
-        answer = await self._vrm.ListMigrations(pb.ListMigrationsQuery(after=self._followed.after))
+        migrations = await self._migrations.read_recent()
         self._seen = seen
-        rows = {each.number: self._row(each, states.now_s) for each in answer.migrations}
-        if changed := self._followed.changed(rows):
-            patch.tables["moves"] = changed
+        rows = {each.number: self._row(each, states.now_s) for each in migrations}
+        patch.put_changed("moves", self._rows, rows)
+        self._rows = rows
 
     def _row(self, move: pb.MigrationRecord, now_s: float) -> dict[str, Any]:
         progress, forecast = move.progress, move.forecast
@@ -64,7 +63,7 @@ class Moves:
             "throttle": round(progress.throttle_share, 2),
             "ends": round(now_s + progress.left_s, 1) if progress.left_s >= 0 else None,
         }
-        before = self._followed.row(move.number)
+        before = self._rows.get(move.number)
         if before and row.items() <= before.items() and now_s < before["now"]["time"] + REFRESH_S:
             now = before["now"]
         return row | {"now": now}

@@ -89,5 +89,4 @@ def refused(error: grpc.aio.AioRpcError) -> bool:
         grpc.StatusCode.FAILED_PRECONDITION,
         grpc.StatusCode.NOT_FOUND,
         grpc.StatusCode.INVALID_ARGUMENT,
-        grpc.StatusCode.UNIMPLEMENTED,
     )

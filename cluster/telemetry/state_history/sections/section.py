@@ -32,6 +32,12 @@ class Patch:
             if before.get(key) != rows.get(key):
                 self.tables.setdefault(table, {})[key] = rows.get(key)
 
+    def put_changed(self, table: str, before: Mapping[int, Any], rows: Mapping[int, Any]) -> None:
+        """Add the ``rows`` that differ from those ``before``. No row is removed."""
+        for number, row in rows.items():
+            if before.get(number) != row:
+                self.tables.setdefault(table, {})[str(number)] = row
+
     def document(self) -> dict[str, Any]:
         """Return the changes for the page."""
         parts = {"tables": self.tables, "logs": self.logs, "facts": self.facts}

@@ -17,9 +17,9 @@ from cluster.telemetry.state_history.sections.clients import PATIENCE_S
 from cluster.telemetry.state_history.sections.section import Channel, Patch
 from fusion.availability.services.history import continued_by
 from fusion.availability.services.outages import Outage
-from fusion.availability.services.spec import ServiceSpec
 from fusion.availability.services.states import ServiceState
 from fusion.health.recent_outages import RECENT_S
+from fusion.settings.services import ServiceSpec
 
 
 class Services:

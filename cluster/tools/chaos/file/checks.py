@@ -12,6 +12,7 @@ from cluster.tools.chaos.file.conditions import FOR_SERVICES
 from cluster.tools.chaos.file.contradictions import check_contradictions
 from cluster.tools.chaos.file.mistakes import TO_THE_END, without_duration
 from fusion.availability.alarms import ALARMS
+from fusion.availability.services.probed import probe_clients, with_probes
 from fusion.base.names import some_of, suggestion
 from fusion.chaos.experiment.figures import (
     DOWNTIME,
@@ -45,7 +46,6 @@ from fusion.chaos.faults.kinds import ENDS, PartyRole
 from fusion.chaos.faults.parameters import LinkFault, key_of
 from fusion.chaos.faults.validation import find_problem
 from fusion.errors import NotFound
-from fusion.programs.measured import probe_clients, with_probes
 from fusion.spec import Datacenter
 from fusion.units import format_duration
 

@@ -34,7 +34,7 @@ from fusion.chaos.faults.kind_hints import kind_hint, order_hint
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction, Parameters
 from fusion.errors import InvalidInput
-from fusion.programs.spec import CheckSpec
+from fusion.settings.programs import CheckSpec
 
 #: Kinds of the targets of orders that are not about VMs.
 _ROLES = {

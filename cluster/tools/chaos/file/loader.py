@@ -36,7 +36,7 @@ from fusion.chaos.faults.kinds import Extent
 from fusion.chaos.faults.plan import random_plan
 from fusion.errors import InvalidInput
 from fusion.hosts.chassis import with_own_links
-from fusion.programs.spec import CheckSpec
+from fusion.settings.programs import CheckSpec
 from fusion.spec import Datacenter, PresentDatacenter
 
 #: Keys that datacenter files do not have.

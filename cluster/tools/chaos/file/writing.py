@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from fusion.availability.services.spec import USUAL_OBJECTIVE, GroupKind, ServiceGroup, ServiceSpec
 from fusion.chaos.experiment.spec import PlannedFault, Selector
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
+from fusion.settings.services import USUAL_OBJECTIVE, GroupKind, ServiceGroup, ServiceSpec
 
 
 def fault_entry(fault: PlannedFault) -> dict[str, Any]:

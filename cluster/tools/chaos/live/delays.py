@@ -2,53 +2,19 @@
 
 from __future__ import annotations
 
-import asyncio
 import heapq
 import math
 from collections.abc import Iterable, Iterator, Mapping
 
-import grpc
-
-from cluster.live.network.network import LiveNetwork
-from cluster.live.network.tls import Tls
+from cluster.live.network.process_delays import Delays
 from cluster.live.run.machines import Silence
-from cluster.live.run.run_state import RunState
-from cluster.rpc.v1.time_pb2 import ListDelaysRequest
-from cluster.rpc.v1.time_pb2_grpc import DelaysStub
-from cluster.runtime.parties import ARBITER, BMC
 from fusion.chaos.experiment.evidence import Finding, Judgement, Run, Verdict
 from fusion.chaos.experiment.spec import Condition
 from fusion.chaos.faults.kinds import FailureMode, spec_of
 from fusion.units import format_duration
 
-#: Wall time limit for the answer of a process.
-ANSWER_S = 5.0
-
 #: Processes that a request passes: the gateway, a host and an array.
 _HOPS = 3
-
-#: Instants at which a loop ran again, each with its delay.
-Delays = Iterable[tuple[float, float]]
-
-
-async def delays_of_processes(state: RunState) -> dict[str, Delays]:
-    """Return the delays of all processes that answer, each by the name of one of its parties."""
-    ours = {at: name for name, at in reversed(state.addresses.items()) if name not in state.nodes}
-    names = [name for name in ours.values() if name not in (ARBITER, BMC)]
-    network = LiveNetwork(state.addresses.__getitem__, tls=Tls.recorded(state.tls))
-
-    async def ask(name: str) -> Delays:
-        try:
-            stub = DelaysStub(network.channel(name))
-            answer = await stub.ListDelays(ListDelaysRequest(), timeout=ANSWER_S)
-        except grpc.aio.AioRpcError:
-            return ()
-        return [(each.until_s, each.late_s) for each in answer.delays]
-
-    try:
-        return dict(zip(names, await asyncio.gather(*map(ask, names)), strict=True))
-    finally:
-        await network.close()
 
 
 def silences_in(run: Run, silences: Iterable[Silence]) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -12,6 +13,7 @@ from cluster.live.chaos.shared_book import refresh_machines
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.network import LiveNetwork
+from cluster.live.network.process_delays import delays_of_processes
 from cluster.live.network.tls import Tls
 from cluster.live.run.machines import machines_of
 from cluster.live.run.observer_record import observers_of, why_absent
@@ -22,6 +24,7 @@ from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
+from cluster.live.timing.window import Limits
 from cluster.programs.client import SupervisorClient
 from cluster.simulated.runs import provenance
 from cluster.system import shell
@@ -35,13 +38,11 @@ from cluster.tools.chaos.live.clients import (
 )
 from cluster.tools.chaos.live.delays import (
     delays_behind,
-    delays_of_processes,
     late_faults_in,
     silences_in,
     stalls_in,
 )
 from cluster.tools.chaos.live.foreign_faults import ForeignFaults
-from cluster.tools.chaos.live.precision import Precision
 from cluster.tools.chaos.live.site_checks import violations_of_sites
 from cluster.tools.chaos.observation.programs import ExperimentPrograms
 from cluster.tools.chaos.preflight.blast_radius import blast_radius
@@ -59,6 +60,7 @@ from fusion.availability.sites import sites_of
 from fusion.chaos.experiment.caveats import with_caveats
 from fusion.chaos.experiment.epilogue import longest_epilogue_s
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
+from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.experiment.verdict import judge
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
@@ -119,10 +121,10 @@ async def carry_out(
     launched = load_datacenter(Path(run.folder))  # it may have been running before
     clock = clock_of(run)
     network = LiveNetwork(AddressBook(run.file, run.addresses), clock, Tls.recorded(run.tls))
-    # Otherwise its faults would last longer than planned while this process is starved or stopped.
-    precision = Precision(loaded.experiment, clock)
-    membership = clock.join("the experiment", MemberKind.EXPERIMENT, precision.silence_s)
     choice = choice or choose_clients(loaded.datacenter.clients, loaded.datacenter.clients)
+    # Otherwise its faults would last longer than planned while this process is starved or stopped.
+    limits = _limits_of(loaded.experiment, choice)
+    membership = clock.join("the experiment", MemberKind.EXPERIMENT, lambda: limits)
     foreign = ForeignFaults(run, injector.started)
     programs = None
     if loaded.datacenter.programs is not None:
@@ -295,3 +297,14 @@ async def _with_waits(
     silences = silences_in(run, machines.silences if machines else ())
     stalls = stalls_in(run, delays, datacenter.heartbeat_interval_s)
     return replace(run, stalls=tuple(filter(None, (*silences, outdated, *stalls))))
+
+
+def _limits_of(experiment: Experiment, choice: ClientChoice) -> Limits:
+    """Return the limits of a run, which counts as one call: it measures times from start to end."""
+    hypotheses = (each.condition for each in experiment.hypotheses)
+    conditions = (*hypotheses, *experiment.expectations, *experiment.aborts)
+    bounds_s = (each.bound for each in conditions if each.figure.endswith("_s") and each.bound > 0)
+    return Limits(
+        shortest_s=min((client.time_limit_s for client in choice.clients), default=math.inf),
+        in_flight_s=min([experiment.duration_s, *bounds_s]),
+    )

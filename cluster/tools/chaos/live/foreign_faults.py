@@ -10,16 +10,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from cluster.live.actors.power import LivePower
 from cluster.live.chaos.injector import FaultKey
-from cluster.live.network.beside import network_beside
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RunState, find
 from cluster.live.run.site_record import other_site
 from cluster.live.timing.shared_clock import clock_of
-from cluster.tools.chaos.live.invariants import ANSWER_S
 from fusion.chaos.experiment.evidence import ForeignFault
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.errors import NothingRuns
@@ -60,7 +57,7 @@ class ForeignFaults:
         """
         known: dict[FaultKey, _KnownFault] = {}
         for site in running_sites(self._run):
-            known |= await self._faults_at(site)
+            known |= self._faults_at(site)
         if self._earlier is None:
             self._earlier = {key for key, fault in known.items() if fault.is_over}
         foreign = [
@@ -70,29 +67,18 @@ class ForeignFaults:
         ]
         return tuple(sorted(foreign, key=lambda fault: fault.began_s))
 
-    async def _faults_at(self, site: RunState) -> dict[FaultKey, _KnownFault]:
-        """Return the recorded faults of ``site``, and the cuts of power by ``host crash``."""
+    def _faults_at(self, site: RunState) -> dict[FaultKey, _KnownFault]:
+        """Return the recorded faults of ``site``."""
         is_own_site = site is self._run
         site_name = "" if is_own_site else site.datacenter
-        network = network_beside(site)
-        try:
-            cuts = await LivePower(network, timeout_s=ANSWER_S).operator_cuts()
-        finally:
-            await network.close()
         now_s = clock_of(self._run).now()
         behind_s = 0.0 if is_own_site else now_s - clock_of(site).now()
         # A healed fault is kept before its record is removed, so this order misses none.
         active = {each.name: each.fault for each in FaultRegistry(Path(site.folder)).faults()}
         healed = HealedFaults(Path(site.folder)).by_name()
-        found = {
+        return {
             FaultKey(site.folder, name): _KnownFault(
                 fault.kind, fault.targets, site_name, fault.at_s + behind_s, name in healed
             )
             for name, fault in (active | healed).items()
         }
-        for cut in cuts:
-            key = FaultKey(site.folder, f"cut of {cut.host} in incarnation {cut.incarnation}")
-            found[key] = _KnownFault(
-                FaultKind.HOST_CRASH, (cut.host,), site_name, now_s - cut.ago_s, cut.is_over
-            )
-        return found

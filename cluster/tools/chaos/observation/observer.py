@@ -46,6 +46,7 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.parties import GATEWAY, VRM
 from cluster.telemetry.failovers.ha_cover import HaCover
+from cluster.telemetry.vrm_records import VrmRecords
 from cluster.tools.chaos.observation.client_gauges import ClientGauges
 from cluster.tools.chaos.observation.client_turns import TurnReadings
 from cluster.tools.chaos.observation.fault_tolerance import protection_of
@@ -68,7 +69,7 @@ from cluster.tools.chaos.observation.spans import Spans
 from cluster.tools.chaos.observation.user_links import UserLinks
 from cluster.tools.chaos.observation.vm_loads import VmLoads
 from cluster.tools.chaos.observation.vm_traffic import Pairs, VmTraffic
-from cluster.tools.chaos.observation.vrm_records import VrmRecords
+from fusion.availability.services.probed import with_probes
 from fusion.base.request_counts import Turns
 from fusion.chaos.experiment.evidence import (
     HEALTHY_STATES,
@@ -81,7 +82,6 @@ from fusion.chaos.experiment.service_outages import present_gauges, service_resu
 from fusion.chaos.experiment.shortages import Shortage
 from fusion.chaos.experiment.spec import Selector
 from fusion.health.host_vms import watched_vms
-from fusion.programs.measured import with_probes
 from fusion.spec import ClientSpec, Datacenter
 from fusion.vms.guest.client_log import SkippedRequests
 
@@ -233,7 +233,7 @@ class Observer:
         #: Keeps the faults of links, which show when users were cut off from a host.
         self.user_links = user_links
         #: Copies of the VRM's events, failovers, migrations and recommendations.
-        self._records = VrmRecords(network)
+        self._records = VrmRecords(network.channel(VRM))
         #: Instant of the run at which a measurement has last updated these copies.
         self._records_read_s = 0.0
         #: Copies of the VRM's *waits*: periods in which one cause keeps a VM down.

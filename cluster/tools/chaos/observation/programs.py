@@ -28,7 +28,7 @@ from fusion.chaos.experiment.program_evidence import (
 )
 from fusion.errors import FusionError
 from fusion.programs.not_applied import not_applied
-from fusion.programs.spec import CheckSpec, RunningProgram
+from fusion.settings.programs import CheckSpec, RunningProgram
 
 #: Time limit for the programs of a launch until they are ready.
 READY_S = 120.0

@@ -14,10 +14,10 @@ from cluster.tools.chaos.observation.measurements import ClientRequests
 from cluster.tools.chaos.observation.service_links import ServiceLinks
 from fusion.availability.services.history import ServiceHistory
 from fusion.availability.services.meter import Checkpoint, ServiceMeter
-from fusion.availability.services.spec import with_needed
 from fusion.availability.services.states import ServiceState, State
 from fusion.chaos.splits.lanes import Lanes
 from fusion.errors import FusionError
+from fusion.settings.services import with_needed
 from fusion.spec import Datacenter
 
 

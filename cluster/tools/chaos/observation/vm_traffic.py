@@ -23,7 +23,7 @@ from fusion.base.request_counts import RequestCounts
 from fusion.chaos.experiment.evidence import AT_WORST, TrafficResult
 from fusion.chaos.experiment.share_gauges import NewCounts, ShareGauges
 from fusion.networks.traffic.latencies import CLASSES, MIDDLES_S, classes_of, percentiles_s, weights
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 #: Columns of the totals before those of latencies: requests, answered, unsent.
 _COUNTS = 3

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 from fusion.spec import Datacenter
 
 #: Limit of the time before a run that its first gauges of traffic cover.

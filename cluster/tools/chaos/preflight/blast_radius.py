@@ -7,10 +7,10 @@ from collections.abc import Collection, Iterator
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.preflight.expected_targets import expected_targets
+from fusion.availability.services.probed import probe_clients
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, BlastRadius, Run
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import ADD_HOST
-from fusion.programs.measured import probe_clients
 
 #: State of a VM that the VRM cannot determine, for example after its own restart.
 UNKNOWN = "unknown"

@@ -12,7 +12,7 @@ from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.faults.kinds import ENDS
 from fusion.chaos.faults.parameters import LinkImpairment
-from fusion.errors import Refused
+from fusion.errors import WOULD_RUN, Refused
 
 
 def check_programs(loaded: Loaded) -> None:
@@ -23,7 +23,7 @@ def check_programs(loaded: Loaded) -> None:
         lines = "".join(f"\n  {line}" for line in command_lines(loaded))
         raise Refused(
             f"experiment {loaded.experiment.name} has programs, which would run with your "
-            f"permissions; add {permission.OPTION} if you trust its files. It would run:{lines}"
+            f"permissions; add {permission.OPTION} if you trust its files.{WOULD_RUN}{lines}"
         )
     permission.check_programs(loaded.datacenter, allowed=True)
     _check_links(loaded)

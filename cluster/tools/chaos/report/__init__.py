@@ -11,7 +11,7 @@ import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from cluster.files.output_files import reported, write_text
+from cluster.files.output_files import reported, write_output
 from cluster.files.reports.page import without_shared_domain
 from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
 from cluster.tools.chaos.report.document import to_json
@@ -52,7 +52,7 @@ def _written(markup: str, document: Mapping[str, object], directory: Path) -> Pa
     with reported(directory):
         directory.mkdir(parents=True, exist_ok=True)
     text = json.dumps(document, ensure_ascii=False, allow_nan=False)
-    write_text(directory / "report.json", text + "\n")
+    write_output(directory / "report.json", text + "\n")
     path = directory / "report.html"
-    write_text(path, markup)
+    write_output(path, markup)
     return path

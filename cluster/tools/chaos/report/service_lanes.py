@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from cluster.files.reports.charts.elements import Markup
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry
 from fusion.availability.services.outages import OutagePeriod
-from fusion.availability.services.spec import format_group
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import ServiceResult, Verdict
 from fusion.chaos.experiment.formatting import (
@@ -16,6 +15,7 @@ from fusion.chaos.experiment.formatting import (
     format_seconds,
     format_share,
 )
+from fusion.settings.services import format_group
 
 _DOWN, _PARTLY, _DEGRADED, _UNMEASURED = "broken", "doubtful", "wanted", "off"
 _EXPLAINED = {

@@ -39,7 +39,7 @@ class RunLatencies:
                 latencies_s.append(sample_s)
                 repeats.append(np.full(len(sample_s), skip.answered[row] / len(sample_s)))
         latency_s = np.concatenate(latencies_s)
-        order = np.argsort(latency_s)
+        order = np.argsort(latency_s, kind="stable")
         self._latency_s = latency_s[order]
         self._client = np.concatenate(rows)[order]
         every_s = np.array([client.every_s for client in clients])[self._client]

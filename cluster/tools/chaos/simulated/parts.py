@@ -16,7 +16,6 @@ from fusion.cells.size import is_large
 from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.evidence import ObservedFault, Run
 from fusion.chaos.experiment.selection import Parties
-from fusion.storage.load_boots import longest_boot_s
 
 #: Allowance for the hosts of a launch to register, and to get their VMs.
 _HOSTS_UP_S = 4.0
@@ -53,8 +52,7 @@ def _ready_s(loaded: Loaded) -> float:
     If each began as soon as it could, the same seed would give its faults other instants.
     """
     experiment, datacenter = loaded.experiment, loaded.datacenter
-    started = [vm.spec for vm in datacenter.vms if vm.at_launch]
-    up_s = _HOSTS_UP_S + experiment.sample_every_s + longest_boot_s(datacenter.arrays, started)
+    up_s = _HOSTS_UP_S + experiment.sample_every_s
     return up_s + experiment.settle_s + warm_up_s(datacenter, experiment.sample_every_s)
 
 

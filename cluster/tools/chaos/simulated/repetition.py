@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from cluster.files.datacenter_json import from_json, record_from_json, record_to_json, to_json
-from cluster.files.output_files import write_text
+from cluster.files.output_files import remove_output, write_output
 from cluster.simulated.runs.provenance import Provenance, current_origin
 from cluster.simulated.runs.run import RunObserver
 from cluster.simulated.time.reading import reading
@@ -51,7 +51,7 @@ def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
     """Write the file, or remove that of an earlier report if this run cannot be repeated."""
     run = evidence.run
     if not (evidence.digest and run.samples):
-        (folder / REPETITION).unlink(missing_ok=True)
+        remove_output(folder / REPETITION)
         return
     launched = extracted(replace(loaded, experiment=evidence.experiment, part=evidence.part))
     tree = {
@@ -65,7 +65,7 @@ def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
         "configuration": to_json(launched.datacenter),
         "left_out_clusters": evidence.part.left_out,
     }
-    write_text(folder / REPETITION, json.dumps(tree, ensure_ascii=False, allow_nan=False) + "\n")
+    write_output(folder / REPETITION, json.dumps(tree, ensure_ascii=False, allow_nan=False) + "\n")
 
 
 def read_repetition(folder: Path) -> Repetition:

@@ -16,6 +16,7 @@ from cluster.roles.gateway.gateway import Gateway
 from cluster.runtime.quiet import Skip
 from cluster.simulated.world.fingerprints import fingerprint_of_records
 from cluster.simulated.world.skipping import skipped_writes
+from cluster.simulated.world.unwritten_entries import UnwrittenEntries
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.observation.observer import Observer
 from cluster.tools.chaos.simulated.copy_windows import CopyWindows
@@ -27,7 +28,6 @@ from cluster.tools.chaos.simulated.elided_requests import (
 )
 from cluster.tools.chaos.simulated.steady_periods import AWAKE_S, SteadyOutcomes
 from cluster.tools.chaos.simulated.time_skips import TimeSkips
-from cluster.tools.chaos.simulated.unwritten_entries import UnwrittenEntries
 from fusion.availability.alarms import ALARMS
 from fusion.chaos.experiment.close_calls import close_calls
 from fusion.chaos.experiment.evidence import CloseCall, LeftOut, Run
@@ -48,7 +48,7 @@ class Shortcuts(TimeSkips):
     """The ``RunShortcuts`` of ``experiment``. Make it before the launch, which it shortens too."""
 
     def __init__(self, world: SimulatedWorld, experiment: Experiment) -> None:
-        super().__init__(world, experiment.sample_every_s)
+        super().__init__(world, experiment.sample_every_s, keeps_totals=True)
         self._experiment = experiment
         conditions = (*experiment.conditions, *experiment.aborts)
         self._judges_loads = any(map(_is_about_loads, conditions))

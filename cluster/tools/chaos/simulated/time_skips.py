@@ -35,10 +35,19 @@ class TimeSkips:
     """
 
     def __init__(
-        self, world: SimulatedWorld, sample_every_s: float, *, extrapolates: bool = False
+        self,
+        world: SimulatedWorld,
+        sample_every_s: float,
+        *,
+        extrapolates: bool = False,
+        keeps_totals: bool = False,
     ) -> None:
         self.quiet = QuietTime(
-            world, math.inf, caller_interval_s=sample_every_s, extrapolates=extrapolates
+            world,
+            math.inf,
+            caller_interval_s=sample_every_s,
+            extrapolates=extrapolates,
+            keeps_totals=keeps_totals,
         )
         self.activity = Activity(world, extrapolates=extrapolates)
         #: Instant of the world beyond which nothing is skipped. A monitor of the run may move it.

@@ -6,8 +6,8 @@ import math
 from dataclasses import replace
 
 from cluster.tools.chaos.simulated.stability_watch import NEVER_S
-from fusion.policy.hibernation_plan import NO_PLAN
 from fusion.policy.site_groups import LONGEST_S as RAREST_COPIES_S
+from fusion.settings.hibernation import NO_PLAN
 from fusion.spec import Datacenter, PlannedVm
 
 #: Longest time between two requests of a sender in a run that has to skip.

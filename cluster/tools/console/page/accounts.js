@@ -8,7 +8,7 @@
  * @typedef {{ began: number, now: string[], due: number | null, returns: number | null, end: string, then: string,
  *   waits: { vm: string, cause: string, subject: string }[] }} RecoveryEstimate
  *
- * One uninterrupted outage. In older records, a row may stand for a number of `vms`.
+ * One uninterrupted outage. If the names of its VMs are unknown, `vms` has their number.
  * @typedef {{ kind: "service" | "vm", name: string, began: number, ended: number | null, need: string, vms?: number,
  *   phases: Phase[], outlooks: RecoveryEstimate[] }} Account
  */

@@ -1,4 +1,4 @@
-/** Active faults and crashed hosts. Every view shows them; phones fold several into one line. @import { Page } from "./types.js" */
+/** Active faults. Every view shows them; phones fold several into one line. @import { Page } from "./types.js" */
 import { whom, wordsOf } from "./fault_words.js";
 import { plural, seconds } from "./format.js";
 import { isPresent, may, order } from "./orders.js";
@@ -23,9 +23,7 @@ function endOf({ run, time }, fault) {
 /** Returns the faults at the second that is shown, each with the order that heals it. @param {Page} page */
 function activeFaults({ run: { tables }, time }) {
   const injected = [...(tables.faults ?? [])].map(([fault, row]) => ({ key: fault, row, heal: { do: "fault.end", fault } }));
-  const crashes = [...(tables.crashes ?? [])].map(([key, { host, began, ended }]) =>
-    ({ key: `crash ${key}`, row: { kind: "host_crash", targets: [host], began, ended }, heal: { do: "host.heal", host } }));
-  return [...injected, ...crashes].filter(({ row }) => row.began <= time && !isOver(row.ended, time));
+  return injected.filter(({ row }) => row.began <= time && !isOver(row.ended, time));
 }
 
 /** @param {Page} page */

@@ -1,6 +1,5 @@
 /**
  * Fault-tolerant VMs at a second, as `cluster/telemetry/state_history/sections/fault_tolerance.py` records them, and their takeovers.
- * Older runs have no pairs.
  * @import { Frame, Run } from "./run.js"
  *
  * @typedef {{ began: number, ended: number | null, name: string, state: string, reason: string | null, primary: string | null,

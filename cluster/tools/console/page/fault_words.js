@@ -2,7 +2,7 @@
 import { KINDS } from "./fault_kinds.js";
 
 /**
- * Words for a fault. A record of another version may have a kind that this page lacks.
+ * Words for a fault. A kind that has none is shown by its name.
  * @param {{ kind: string, effect?: string }} fault
  * @returns {{ choice: string, consequence: string, state: string, event: string }}
  */

@@ -2,7 +2,7 @@
  * Health, and downtimes of services. `fusion/health/` defines them; the page only looks them up.
  * @import { Run } from "./run.js"
  * @import { Service } from "./rows.js"
- * @typedef {{ from: number, lost: number, unmeasured: number }} Totals
+ * @typedef {{ lost: number, unmeasured: number }} Totals
  * @typedef {{ began: number, ended: number | null, level: string, summary: string, problems: [level: string, text: string, ofAccounts: boolean][],
  *   recent_outages: [heading: string, lost: number, ended: number][], unanswered: number, lost_site: string }} Health
  * @typedef {{ name: string, began: number, ended: number | null, share: number, reason: string }} Downtime `share` of the users had answers
@@ -23,24 +23,20 @@ export const alarmed = ({ about }, alarm, time) => /** @type {any[]} */ (about.a
 /** Downtimes of each service that has had one. @param {Run} run @returns {Map<string, Downtime[]>} */
 export const downtimes = ({ about }) => Map.groupBy(/** @type {Downtime[]} */ (about.downtimes ?? []), ({ name }) => name);
 
-/** @param {Downtime[] | undefined} own @param {number} time */
-export const downAt = (own, time) => own?.find(({ began, ended }) => began <= time && !isOver(ended, time));
-
 /** Rows of the states of each service. @param {Run} run @returns {Map<string, Service[]>} */
 export const serviceRows = ({ about }) => Map.groupBy(/** @type {Service[]} */ (about.services ?? []), ({ name }) => name);
 
 /**
- * Returns a function for the lost and the unmeasured time of a service from `from` until an instant.
- * Records of version 0.2 have no totals: there, the downtimes since the first sample count.
+ * Returns a function for the lost and the unmeasured time of a service until an instant.
  * @param {Run} run @returns {(name: string, time: number) => Totals}
  */
 export function totalsOf(run) {
-  const rows = serviceRows(run), down = downtimes(run), from = run.first;
+  const rows = serviceRows(run);
   return (name, time) => {
     const row = rows.get(name)?.find(({ began, ended }) => began <= time && !isOver(ended, time));
-    if (row?.lost == null) return { from, unmeasured: 0, lost: (down.get(name) ?? []).reduce((sum, { began, ended, share }) => sum + Math.max(0, Math.min(time, ended ?? time) - Math.max(began, from)) * (1 - share), 0) };
+    if (!row) return { lost: 0, unmeasured: 0 };
     const passed = time - row.began, known = row.state !== "unknown";
-    return { from: 0, lost: row.lost + (known ? passed * (1 - row.share) : 0), unmeasured: (row.unmeasured ?? 0) + (known || row.launching ? 0 : passed) };
+    return { lost: row.lost + (known ? passed * (1 - row.share) : 0), unmeasured: row.unmeasured + (known || row.launching ? 0 : passed) };
   };
 }
 
@@ -50,15 +46,14 @@ const DAY = 86400, HUNDREDTHS = new Intl.NumberFormat("en-US", { minimumFraction
  * Lost time, and the share of the error budget that it has used, by the rules of `fusion/availability/services/error_budget.py`.
  * @param {Run} run @param {string} name @param {Totals} totals @param {number} time
  */
-export function againstObjective({ about }, name, { from, lost, unmeasured }, time) {
+export function againstObjective({ about }, name, { lost, unmeasured }, time) {
   const { objective, has_objective } = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name) ?? {},
     unknown = `${exact(unmeasured)} not measured`;
   if (unmeasured && !lost) return unknown;
   if (objective == null) return `${exact(lost)} lost`;
   const remark = unmeasured ? `, ${unknown}` : "";
-  // Older records do not say whether somebody has chosen the objective.
-  if (has_objective === false) return `${exact(lost)} of downtime${remark}`;
-  const period = Math.max(30 * DAY, time - from), used = lost / ((1 - objective) * period),
+  if (!has_objective) return `${exact(lost)} of downtime${remark}`;
+  const period = Math.max(30 * DAY, time), used = lost / ((1 - objective) * period),
     tiny = unmeasured ? "more than 0" : lost ? "< 0.01" : "0",
     share = used < .00005 ? tiny : `${unmeasured ? "at least " : ""}${HUNDREDTHS.format(100 * used)}`;
   return `${exact(lost)} of downtime (${share}\u00a0% of its ${Math.round(period / DAY)}-day error budget)${remark}`;

@@ -1,5 +1,5 @@
 /**
- * Configuration of VMs and hosts at a second. Runs that earlier versions recorded have none of it.
+ * Configuration of VMs and hosts at a second. A run may have been recorded without it.
  * @import { HostMemory, HostSpec, PlacementRule, VmSpec } from "./rows.js"
  * @import { Run } from "./run.js"
  */

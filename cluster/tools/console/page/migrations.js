@@ -2,11 +2,11 @@
  * Migrations as they were at one second. `cluster/telemetry/state_history/sections/moves.py` has the rows.
  * @import { Run } from "./run.js"
  * @typedef {[began: number, due: number, wire: number, zero?: number | null, took?: number]} Round a round copies what the VM
- *   has changed during the one before. Records of version 0.5 and older lack `zero`, `took` and the `result` of a move.
+ *   has changed during the one before. `zero` and `took` are absent until they have been measured.
  * @typedef {{ vm_name: string, source: string, destination: string, outcome: string, task: string, evacuates: boolean,
  *   compression: string, forecast: { duration_s: number, downtime_s: number, rounds: number, raw_bytes: number },
  *   queued: number, started: number | null, ended: number | null, pause: number | null, rounds: Round[],
- *   result?: { took: number, transfer: string[] } | null,
+ *   result: { took: number, transfer: string[] } | null,
  *   now: { time: number, left: number, rate: number, throttle: number, ends: number | null } }} Move
  */
 

@@ -13,11 +13,11 @@ function unanswered({ about, tables }, time) {
   const names = new Set();
   for (const { client, began, ended } of about.gaps ?? []) {
     if (began > time || isOver(ended, time)) continue;
-    const [vm, name = MARK] = tables.clients?.get(String(client)) ?? [], first = about.first_answers ? about.first_answers[client] ?? Infinity : 0;
+    const [vm, name = MARK] = tables.clients?.get(String(client)) ?? [], first = about.first_answers?.[client] ?? Infinity;
     if (first <= began || (time - began >= FIRST_ANSWER_S && !name.includes(MARK))) names.add(vm);
   }
   for (const { began, ended, state, silent } of about.services ?? [])
-    if (state !== "unknown" && began <= time && !isOver(ended, time)) for (const [vm] of silent ?? []) names.add(vm);
+    if (state !== "unknown" && began <= time && !isOver(ended, time)) for (const [vm] of silent) names.add(vm);
   return names;
 }
 

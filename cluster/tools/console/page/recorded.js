@@ -9,7 +9,7 @@ import { unpacked } from "./live.js";
 import { nothing } from "./notes.js";
 import { Run } from "./run.js";
 
-/** In place of a view for which a run has no tables, since a released version recorded it. */
+/** In place of a view whose tables the run lacks, as `about.lacks` says. */
 export const lacking = {
   main: (/** @type {Page} */ { run, state }) =>
     nothing(`This run has no record of ${run.about.lacks[state.view]}`,

@@ -10,8 +10,8 @@
  *
  * `silent` are VMs without answers, each with its host. `cut_off` are members of a majority that reach too few others.
  * @typedef {{ began: number, ended: number | null, name: string, state: string, since: number, reason: string,
- *   silent: [vm: string, host: string][], cut_off?: string[], share: number, leaders?: [group: string, vm: string][],
- *   lost?: number, unmeasured?: number, launching?: boolean }} Service
+ *   silent: [vm: string, host: string][], cut_off: string[], share: number, leaders: [group: string, vm: string][],
+ *   lost: number, unmeasured: number, launching: boolean }} Service
  *
  * What a planner proposes. `loads` are those of source and destination before and after it, in per cent.
  * @typedef {{ number: number, cluster: string, action: string, vm_name: string, host: string, destination: string, reason: string,
@@ -60,12 +60,12 @@
  *   groups: PortGroup[], subnets: { name: string, vlan: number, network: string, free: number }[],
  *   security: { name: string, rules: Rule[] }[], mirrors: [name: string, problem: string][],
  *   uplinks: [host: string, nic: string, on: string, to: string, link: number][], closed: ClosedPort[] }} Settings
- * @typedef {[vm: string, group: string, mac?: string, state?: string, label?: string]} ClosedPort older records have only the first two
+ * @typedef {[vm: string, group: string, mac: string | null, state: string, label: string]} ClosedPort
  * @typedef {[index: number, sent: number, received: number, ports: number, failed: boolean]} UplinkUse
  * @typedef {[at: number, uplinks: UplinkUse[], groups: number[], whole: boolean]} Traffic
  * @typedef {{ source: string, destination: string, protocol: string, port: number }} Question
- * @typedef {{ stage: string, place: string, text: string, after: number, reason: string, vlan?: number | null }} Step
+ * @typedef {{ stage: string, place: string, text: string, after: number, reason: string, vlan: number | null }} Step
  * @typedef {Question & { began: number, ended?: number | null, reached: boolean, reason: string, sentence: string,
- *   steps: Step[], dropped?: string | null, out_of_sync_hosts?: string[], asked?: boolean }} Way answer to a question; `asked` by this page
+ *   steps: Step[], dropped: string | null, out_of_sync_hosts: string[], asked?: boolean }} Way answer to a question; `asked` by this page
  */
 export {};

@@ -138,7 +138,7 @@ function drawServices(c, palette, run, width, top, room, now) {
     c.globalAlpha = .3;
     for (const { began, ended, state, launching } of ours.flatMap((each) => rows.get(each.name) ?? [])) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
-      if (state === "unknown" && launching === false && from < to) c.fillRect(from, y, to - from, LANE - 1);
+      if (state === "unknown" && !launching && from < to) c.fillRect(from, y, to - from, LANE - 1);
     }
     for (const { began, ended, share } of ours.flatMap((each) => each.own)) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));

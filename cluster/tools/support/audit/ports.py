@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -14,6 +14,7 @@ from cluster.live.run.run_state import RunState
 from cluster.live.run.site_gateway import gateway_address
 from cluster.runtime.parties import LAUNCHER
 from cluster.system.listeners import Listener, SocketTables
+from cluster.system.peers import OwnerCheck
 from cluster.system.process_errors import UnknownProcessError
 from cluster.system.processes import ListedProcess, listed, look_up, program_name
 from cluster.system.sockets import ephemeral_start
@@ -57,6 +58,12 @@ def check_ports(state: RunState, report: Report, tables: SocketTables | None = N
         unread = [process.name for process in processes]
     if unread:
         report.unchecked.append(f"ports of {', '.join(unread)}: the OS doesn't show their sockets")
+    with closing(OwnerCheck()) as check:
+        if not check.can_tell:
+            report.unchecked.append(
+                f"users of {state.datacenter}'s ports: the OS doesn't tell which user has "
+                "connected, so any local user can control the datacenter"
+            )
     if state.tls:
         hint = "; run 'fusion audit' on each" if state.supervisor else ""
         report.unchecked.append(f"the other machines of {state.datacenter}{hint}")

@@ -140,7 +140,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
     },
     "generation": {"vrm": "generation"},
     "arbiter": {"term": "pair number holder alone"},
-    "power": {"incarnation": "host number", "wanted": "host", "crashed": "host"},
+    "power": {"incarnation": "host number", "wanted": "host"},
     "placement": {"placed": "name id address here"},
 }
 
@@ -159,7 +159,7 @@ DATACENTER_FIELDS = _words(
     network traffic
     services failure_rates notes study alarms standby_vrm second_site site_groups guest_clusters
     host_history platform manager on_guest_fault starts_overfull written_keys memory_profiles
-    unknowns
+    unknowns guest_defaults
     packs_automatically separate_hosts process_numbers
     """
 )
@@ -184,7 +184,7 @@ TEXTS = _words(
     vlans vm vm_name vms volume vrm_address vrm_metrics_url vrm_vm
     wake_on_request why world written_keys
     management_down memory_profile platform unprotected_vms bottleneck step stop_reason warnings
-    shutdown_policy
+    shutdown_policy given_timers
     for_vm cause detail other_key subject
     condition living_condition missing rebuild rebuild_host racks monitors departure disks holders
     absent_monitors clusters summary remedies separate_hosts

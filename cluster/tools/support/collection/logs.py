@@ -14,7 +14,6 @@ from typing import Any
 from cluster.live.run.log_files import OLDER
 from cluster.programs.logs import read_log
 from cluster.programs.places import ProgramPlaces
-from cluster.runtime.power import CUT_BY_OPERATOR
 from cluster.tools.support.collection import included
 from cluster.tools.support.collection.entries import Entry, Topic, without_clock
 from cluster.tools.support.collection.folder import LOGS, Folder
@@ -170,9 +169,6 @@ def _entries(process: str, lines: list[tuple[float, Line]]) -> Iterator[Entry]:
             starts += 1
             if starts > 1:
                 yield Entry(at_s, Topic.RESTART, f"the {process} process restarted")
-        elif event == CUT_BY_OPERATOR:
-            text = f"an operator cut power to {line.get('host')} (fusion host crash)"
-            yield Entry(at_s, Topic.FAULT, text)
         elif (topic := _TOPICS.get(str(line.get("level")))) and not event.startswith("fault "):
             details = " ".join(f"{key}={line[key]!r}" for key in line if key not in _COMMON)
             event = without_clock(event)

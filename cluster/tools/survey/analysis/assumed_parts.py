@@ -6,8 +6,8 @@ from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.datacenter.schema.storage_schema import Storage
 from cluster.tools.survey.analysis.failures import Part
 from fusion.availability.written_keys import RACK_KEY, written_key
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import ArraySpec, Datacenter
-from fusion.unknowns.spec import UnknownKind
 
 
 def is_assumed(datacenter: Datacenter, part: Part) -> bool:

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from fusion.availability.platforms import NO_PLATFORM
-from fusion.availability.services.spec import ServiceSpec
 from fusion.base.names import some_of
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import PlannedFault, Selector
@@ -16,6 +14,8 @@ from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, Parameters, W
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.unexpected_reach import further_hosts
 from fusion.hosts.chassis import sharing_of
+from fusion.settings.platforms import NO_PLATFORM
+from fusion.settings.services import ServiceSpec
 from fusion.spec import Datacenter
 
 #: Role of the network over which hosts reach each other and the VRM.

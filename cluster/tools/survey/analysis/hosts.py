@@ -12,8 +12,8 @@ from cluster.tools.survey.analysis.side_effects import stranded
 from fusion.arrays import Ints
 from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.policy.balancing.balance import TOLERANCES
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.placement import possible
+from fusion.settings.balancing import Automation
 from fusion.spec import Datacenter, Placement
 
 

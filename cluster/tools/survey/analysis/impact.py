@@ -14,9 +14,9 @@ from cluster.tools.survey.analysis.pools import Pools
 from cluster.tools.survey.analysis.restarts import Restarts
 from cluster.tools.survey.analysis.side_effects import stranded
 from fusion.arrays import some
-from fusion.availability.services.spec import Dependencies, in_order
 from fusion.policy.availability.restart_plan import Starter, restart_plans, vms_with_ha
 from fusion.policy.snapshot import NORMAL, Mask, suitable
+from fusion.settings.services import Dependencies, in_order
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import NeedMatcher
 

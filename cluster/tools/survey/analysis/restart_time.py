@@ -13,9 +13,9 @@ from fusion.policy.availability.failover_times import (
     stall_s,
     storage_delay_s,
 )
+from fusion.settings.guest_faults import HANG_DETECTED_S
 from fusion.spec import Datacenter
 from fusion.storage.load_boots import boot_delay_s, longest_boot_s
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 
 #: Allowance for calls that are late because parties are down.
 MARGIN_S = 5.0

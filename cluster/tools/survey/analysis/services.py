@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from enum import StrEnum
 
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.health.host_vms import watched_vms
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 from fusion.spec import Datacenter
 
 
@@ -52,7 +52,7 @@ def _of_clients(datacenter: Datacenter) -> tuple[ServiceSpec, ...]:
         if planned.spec.name in served:
             groups.setdefault(planned.group, []).append(planned.spec.name)
     every = [planned.spec.name for planned in datacenter.vms]
-    found = [_service(vms, every) for vms in groups.values()]
+    found = [_service(vms, every, datacenter.guest_defaults.takeover_s) for vms in groups.values()]
     # Entries of single VMs, as in imports, may differ in their number only.
     names = Counter(each.name for each in found)
     return tuple(
@@ -60,9 +60,11 @@ def _of_clients(datacenter: Datacenter) -> tuple[ServiceSpec, ...]:
     )
 
 
-def _service(vms: Sequence[str], every: Sequence[str]) -> ServiceSpec:
+def _service(vms: Sequence[str], every: Sequence[str], takeover_s: float) -> ServiceSpec:
     """Return the service of a group, with the name of its VMs without their number."""
     name = vms[0].rstrip("0123456789").rstrip("-_.") or vms[0]
     exact = len(vms) > 1 and [vm for vm in every if vm.startswith(name)] == [*vms]
     text = f"{name}*" if exact else ", ".join(vms)
-    return ServiceSpec(name, (ServiceGroup(GroupKind.ANY, text, tuple(vms)),))
+    return ServiceSpec(
+        name, (ServiceGroup(GroupKind.ANY, text, tuple(vms), takeover_s=takeover_s),)
+    )

@@ -9,12 +9,12 @@ from dataclasses import replace
 from hashlib import sha256
 
 from cluster.tools.survey.analysis.impact import ImpactModel
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
-from fusion.hosts.memory.spec import GuestMemory
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.rules import RuleIndex
+from fusion.settings.balancing import Rule, RuleKind
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 from fusion.spec import Constant, Datacenter, VmSpec, Vnic
-from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 #: Host, rack and arrays of a VM.
 _Place = tuple[str | None, str | None, tuple[str, ...]]

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 from fusion.availability.assumed_values import assumed_values
 from fusion.availability.guest_clusters.spec import without_guest_clusters
-from fusion.availability.platforms import NO_PLATFORM, PLATFORMS
 from fusion.availability.timers import boot_span, whose_timers
 from fusion.policy.memory_settings import memory_limit_share
+from fusion.settings.platforms import NO_PLATFORM, PLATFORMS
 from fusion.spec import ClusterSpec, Datacenter, HostSpec
 from fusion.storage.pool_spec import PoolKind, PoolSpec
 from fusion.units import format_count, format_duration

@@ -12,7 +12,6 @@ from cluster.tools.survey.analysis.harm import TrialResult, ended_s
 from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.side_effects import lost_voters
 from cluster.tools.survey.findings.pool_reasons import PoolReasons
-from fusion.availability.services.spec import ServiceGroup
 from fusion.base.names import format_names, some_of
 from fusion.chaos.faults.kinds import FailureMode, PartyRole
 from fusion.health.accounts.causes import Ending, WaitCause
@@ -21,6 +20,7 @@ from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_causes, format_span, format_wait, main_phase
 from fusion.policy.availability.lost_votes import without_quorum
 from fusion.policy.availability.restart_plan import Starter
+from fusion.settings.services import ServiceGroup
 from fusion.spec import Datacenter, RestartPriority, VmSpec
 
 #: Length from which a wait that not every restart has decides the sort of an outage.

@@ -21,7 +21,7 @@ from cluster.tools.survey.designs.rows import (
 from cluster.tools.survey.designs.side_by_side import Point, SideBySide, warnings_of
 from cluster.tools.survey.designs.words import HEADINGS, Direction
 from cluster.tools.survey.report.page import PAGE, design_folder
-from fusion.availability.platforms import NO_PLATFORM
+from fusion.settings.platforms import NO_PLATFORM
 from fusion.units import format_count
 
 #: Signs in cells, so that colour is not the only difference.

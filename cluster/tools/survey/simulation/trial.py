@@ -60,9 +60,9 @@ from fusion.chaos.experiment.shortcut_errors import PROMPT
 from fusion.health.vm_fates.fates import Until, VmFate
 from fusion.policy.availability.restart_plan import Starter, restart_plans
 from fusion.policy.recorded_hosts import NEAR_S, ChosenHost
+from fusion.settings.guest_faults import GuestFault
 from fusion.spec import Datacenter
 from fusion.storage.pool_spec import Condition
-from fusion.vms.guest_faults.faults import GuestFault
 
 #: Time between two samples.
 SAMPLE_EVERY_S = 1.0
@@ -371,7 +371,9 @@ class _RunMonitor:
         run only notes that there is one.
         """
         awaits_late_effects = self._kind is long_run
-        if awaits_late_effects or not is_served:
+        # VMs wait for an array that boots, even if nobody asks them.
+        awaits_arrays = bool(self._world.supply.history.site_power().array_booted_s)
+        if awaits_late_effects or awaits_arrays or not is_served:
             self._waited_s = self._watch.exact_s
         # Work that has nothing to do with the failures, such as new VMs, need never end.
         self._watch.guard_s = min(self._waited_s + 2 * self._case.restart_s, GUARD_S)

@@ -12,7 +12,6 @@ from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.costs.rates import THE_FILE
 from cluster.tools.survey.costs.sources import FailureRate
 from cluster.tools.survey.yearly.omissions import shrinking_clusters
-from fusion.availability.services.spec import vms_of
 from fusion.availability.timers import timers_of
 from fusion.base.names import capitalised, format_names, some_of
 from fusion.chaos.experiment.formatting import format_count
@@ -20,13 +19,14 @@ from fusion.chaos.faults.uplinks import physical_switches_of
 from fusion.networks.gateway import top_switches
 from fusion.policy.balancing.estimates import sampled_every_s
 from fusion.policy.planned_pools import pools_at_launch
+from fusion.settings.services import vms_of
+from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_notes
 from fusion.storage.pool_outages import outages_of
 from fusion.units import format_duration
 from fusion.unknowns.questions import unknowns_of_failures
 from fusion.unknowns.sentences import unknown_sentences
-from fusion.unknowns.spec import UnknownKind
 
 #: Number of rates that a sentence names.
 _NAMED = 4

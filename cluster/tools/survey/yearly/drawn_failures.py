@@ -14,15 +14,15 @@ from cluster.tools.survey.analysis.harm import OPERATOR_S
 from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.costs.rates import YEAR_S, Rate, rates_of
 from cluster.tools.survey.yearly.causes import mean_repair_s
-from fusion.availability.services.spec import vms_of
 from fusion.base.seeds import generator
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.faults.kinds import ENDS, FaultKind
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.policy.availability.restart_plan import vms_with_ha
+from fusion.settings.guest_faults import GuestFaultResponse
+from fusion.settings.services import vms_of
 from fusion.spec import Datacenter
-from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 #: Orders that make a guest work again which its host does not restart.
 _HELP = {GuestFaultResponse.LEAVE: "RebootVm", GuestFaultResponse.STOP: "StartVm"}

@@ -15,12 +15,12 @@ from cluster.tools.survey.analysis.pools import Pools
 from cluster.tools.survey.costs.pair_costs import ByRates
 from cluster.tools.survey.costs.rates import Rate
 from cluster.tools.survey.survey import Survey
-from fusion.availability.services.spec import Dependencies
 from fusion.base.names import format_names
 from fusion.policy.availability.quorum import surplus_hosts
 from fusion.policy.availability.restart_plan import Starter
-from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.standbys import with_hosts_for_pairs
+from fusion.settings.balancing import Automation
+from fusion.settings.services import Dependencies
 from fusion.spec import ClusterSpec, Datacenter
 
 #: Number of VMs that a sentence names.

@@ -27,9 +27,9 @@ from cluster.tools.survey.yearly.drawn_failures import (
 from fusion.errors import Refused
 from fusion.health.accounts.causes import WaitCause
 from fusion.policy.availability.restart_plan import Stop, restart_plans
+from fusion.settings.guest_faults import GuestFault
 from fusion.spec import Datacenter
 from fusion.units import format_duration
-from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.states import vm_id
 
 #: Failures and years that are simulated unless the operator names a number of years.

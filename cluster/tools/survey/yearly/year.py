@@ -18,6 +18,7 @@ from cluster.tools.survey.costs.pair_costs import ByRates
 from cluster.tools.survey.costs.rates import DRAWS, YEAR_S, Rate
 from cluster.tools.survey.yearly.causes import DowntimeCause
 from fusion.arrays import Floats
+from fusion.base.repeatable import dot, power
 from fusion.base.seeds import generator
 
 #: Standard deviations of a normal distribution with 90 % in between.
@@ -114,8 +115,8 @@ def _sums(
     """Return the cost of ``counts`` failures of ``group``, each cause with its share of them."""
     costs_s = np.array([cause.each_s for cause in group])
     if counts.sum() > _MANY:
-        mean_s = float(shares @ costs_s.mean(axis=1))
-        spread_s = float(shares @ (costs_s**2).mean(axis=1) - mean_s**2) ** 0.5
+        mean_s = float(dot(shares, costs_s.mean(axis=1)))
+        spread_s = float(dot(shares, (costs_s**2).mean(axis=1)) - mean_s**2) ** 0.5
         drawn = counts * mean_s + np.sqrt(counts) * spread_s * rng.standard_normal(DRAWS)
         return np.asarray(np.maximum(drawn, 0.0))
     which = rng.choice(len(group), counts.sum(), p=shares)
@@ -147,5 +148,5 @@ def _rate_factors(rates: tuple[Rate, ...]) -> Floats:
     found = np.ones(DRAWS)
     for rate in rates:
         spread = generator(1, "survey", "rate", rate.kind).standard_normal(DRAWS)
-        found *= np.exp(np.log(rate.factor) / _NINETY * spread)
+        found *= power(rate.factor, spread / _NINETY)
     return found

@@ -1,4 +1,4 @@
-"""Copies of memory and disks that are quicker here than on real platforms."""
+"""Copies of disks that are quicker here than on real platforms."""
 
 from __future__ import annotations
 
@@ -15,9 +15,6 @@ from fusion.spec import VmSpec
 from fusion.storage.data_copies import move_bytes_s
 from fusion.units import format_size
 
-#: Rate of one migration, and its time beside the copy, in published task logs of Proxmox VE.
-SLOW_STREAM_BPS, SLOW_OVERHEAD_S = 2.7e9, 9.0
-
 #: Waits of Proxmox VE before each further attempt of a failed copy. The last one repeats.
 RETRIES_S = (300.0, 600.0, 900.0, 1800.0)
 
@@ -30,34 +27,6 @@ _MOVING = ("volume migrate", "datastore evacuate")
 
 #: States of a host in which no copy reaches it.
 _WITHOUT_COPIES = {state.value for state in HostState} - {HostState.NORMAL, HostState.MAINTENANCE}
-
-
-def quick_migrations(question: Question) -> Iterator[str]:
-    """Yield a remark if migrations with the values of real logs could break a limit on orders."""
-    site = question.site
-    specs = {vm.spec.name: vm.spec for vm in site.vms}
-    moved = [it for it in question.run.migrations if it.outcome == "moved" and it.vm in specs]
-    if not (question.limits_orders and moved):
-        return
-    settings_of = {cluster.name: cluster.migration for cluster in site.clusters}
-    lasted_s = slower_s = 0.0
-    missing: dict[str, None] = {}
-    for migration in moved:
-        spec = specs[migration.vm]
-        settings, is_measured = settings_of[spec.cluster], spec.memory.has_memory_used
-        keys = {"vms.memory_used": is_measured, "clusters.migration.stream": settings.stream_bps}
-        missing |= {key: None for key, is_stated in keys.items() if not is_stated}
-        sent_bytes = spec.memory.used_bytes(spec.memory_bytes) if is_measured else spec.memory_bytes
-        real_s = 8 * sent_bytes / (settings.stream_bps or SLOW_STREAM_BPS)
-        real_s += settings.overhead_s or SLOW_OVERHEAD_S
-        lasted_s += migration.ended_s - migration.began_s
-        slower_s += max(real_s, migration.ended_s - migration.began_s)
-    elapsed_s = sum(
-        to_s - from_s for from_s, to_s in joined((it.began_s, it.ended_s) for it in moved)
-    )
-    more_s = elapsed_s * (slower_s / lasted_s - 1.0) if lasted_s else 0.0
-    if missing and more_s and question.could_fail_after(more_s):
-        yield f"Real migrations can take {format_span(more_s)} longer ({', '.join(missing)})."
 
 
 def copies_without_used_data(question: Question) -> Iterator[str]:

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from fusion.availability.services.spec import ServiceGroup, groups_of
 from fusion.chaos.experiment.asked_vms import asked_services, asked_vms
 from fusion.chaos.experiment.deciding import account_for
 from fusion.chaos.experiment.evidence import Finding, Run
@@ -16,6 +15,7 @@ from fusion.chaos.experiment.margins import Margin, margin_s, margins_of
 from fusion.chaos.experiment.missing_requests import OF_LATENCY, OF_LEDGERS
 from fusion.chaos.experiment.spec import Condition, PlannedFault
 from fusion.policy.launch_space import allocated_at_launch
+from fusion.settings.services import ServiceGroup, groups_of
 from fusion.spec import Datacenter, VmSpec
 
 ORDERS = "orders_s"

@@ -33,7 +33,6 @@ KNOWN_LIMITS: tuple[KnownLimit, ...] = (
     space.thin_growth,
     space.late_freeze,
     space.used_data_at_second_site,
-    copies.quick_migrations,
     copies.copies_without_used_data,
     copies.moves_without_used_data,
     copies.moves_beside_disk_loads,

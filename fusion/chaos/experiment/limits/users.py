@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence, Set
 from itertools import permutations
 
-from fusion.availability.services.spec import GroupKind
 from fusion.chaos.experiment.downtime_figure import is_of_vms
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.limits.question import Question
@@ -15,6 +14,7 @@ from fusion.chaos.faults.kinds import spec_of
 from fusion.chaos.faults.parameters import BandwidthLimit, LinkFault, LinkImpairment
 from fusion.chaos.faults.party_names import ARBITER
 from fusion.chaos.splits.ends import besides_hosts
+from fusion.settings.services import GroupKind
 from fusion.spec import Datacenter
 
 _NO_TRAFFIC = (

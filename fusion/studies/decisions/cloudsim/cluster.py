@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from fusion.arrays import Floats, Ints, sums
+from fusion.base.repeatable import dot
 from fusion.studies.decisions.cloudsim.sharing import MOVING, Tenants, share
 from fusion.studies.decisions.consolidation import Move, Present, Vms, plan
 from fusion.studies.decisions.curves import POINTS
@@ -53,7 +54,7 @@ class Cluster:
     @property
     def offered_mhz_s(self) -> float:
         """Capacity of the hosts while they were on."""
-        return float(self.on_s @ self._hosts.capacity_mhz)
+        return float(dot(self.on_s, self._hosts.capacity_mhz))
 
     @property
     def ready_s(self) -> float:

@@ -335,7 +335,8 @@ def test_invalid_trace_files(write: Write) -> None:
         f"{place}: day/c, line 2: a load of -2 % is negative; must be from 0 to 100",
         f"{place}: day/d, line 2: a load of 101 % is over 100; must be from 0 to 100",
         f"{place}: day/e, line 2: 'x' is not a percentage from 0 to 100",
-        f"{place}: day/f starts like UTF-16 text, but isn't valid; save it as UTF-8",
+        f"{place}: day/f is not UTF-16 text: line 1 has an invalid byte, so it is damaged or mixes "
+        "encodings; export it again, or save it as UTF-8",
     )
 
 
@@ -406,7 +407,9 @@ def test_sources_that_cannot_be_read(tmp_path: Path) -> None:
         "demo.yaml": "demo is packaged, so you can get a copy with 'fusion example demo'",
         "x" * 300: "cannot be read: File name too long",
         "x" * 300 + ".yaml": "cannot be read: File name too long",
-        str(latin): "latin.yaml is not UTF-8 text; save it as UTF-8",
+        str(latin): "latin.yaml is not UTF-8 text: line 1 has an invalid byte after 'datacenter: "
+        "caf', so it probably uses a code page, such as cp1252 (Windows-1252) or gbk; save it as "
+        "UTF-8",
     }.items():
         with pytest.raises(DatacenterFileError) as refused:
             load(source)

@@ -9,6 +9,8 @@ import pytest
 from cluster.cli.manual.pages import pages
 from cluster.files.datacenter import load
 
+pytestmark = pytest.mark.real_defaults
+
 REFERENCE = Path(__file__).parents[4] / "docs" / "reference/datacenter-file.md"
 KEYS = REFERENCE.with_name("file-keys.md").read_text(encoding="utf-8")
 #: Pages whose examples are whole files too.
@@ -45,8 +47,11 @@ def test_defaults_are_those_that_the_reference_states(tmp_path: Path) -> None:
     assert datacenter.tick_s == datacenter.heartbeat_interval_s
     assert default("Datacenter file", "seed") == f"`{datacenter.seed}`"
     assert default("Datacenter file", "clusters").endswith(datacenter.clusters[0].name)
-    assert default("`vms[]`", "boot") == f"`{vm.boot_s:g}s`"
-    assert default("`vms[]`", "shutdown") == f"`{vm.shutdown_s:g}s`"
+    path.write_text(f"{tiny}platform: none\n", encoding="utf-8")
+    quick = load(str(path)).vms[0].spec
+    both = "`{:g}s`; `{:g}s` on platform `none`"
+    assert default("`vms[]`", "boot") == both.format(vm.boot_s, quick.boot_s)
+    assert default("`vms[]`", "shutdown") == both.format(vm.shutdown_s, quick.shutdown_s)
     assert default("`hosts[]`", "rack") == f"`{host.rack}`"
     assert default("`hosts[]`", "mhz") == f"`{host.core_mhz:g}`"
     assert default("`hosts[].dom0`", "vcpus") == f"`{host.dom0.vcpus}`"

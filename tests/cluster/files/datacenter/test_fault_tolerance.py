@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from cluster.files.datacenter import check_pair_speed, load
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.errors import InvalidInput
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import Datacenter
 
 

@@ -9,15 +9,15 @@ import pytest
 
 from cluster.files.datacenter import DatacenterFileError, load
 from fusion.errors import InvalidInput
-from fusion.hosts.devices.cards import VnicKind
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.hosts.memory.spec import GuestMemory, Mix, WriteSet
-from fusion.migration.settings import (
+from fusion.settings.guest_memory import GuestMemory, Mix, WriteSet
+from fusion.settings.migration import (
     AdaptiveRate,
     Compression,
     MigrationSettings,
     NoConvergence,
 )
+from fusion.settings.vnics import VnicKind
 from fusion.spec import GIB, Datacenter, Vnic
 
 MIB = 1 << 20

@@ -11,7 +11,7 @@ import pytest
 
 from cluster.files.datacenter import load
 from fusion.errors import InvalidInput
-from fusion.hosts.devices.cards import VnicKind
+from fusion.settings.vnics import VnicKind
 from fusion.spec import Datacenter
 
 USUAL = """

@@ -8,7 +8,7 @@ import pytest
 
 from cluster.files.datacenter import DatacenterFileError, load
 from cluster.rpc.convert import host_from_message, host_to_message, vm_from_message, vm_to_message
-from fusion.hosts.numa.spec import HostNuma, VmNuma
+from fusion.settings.numa import HostNuma, VmNuma
 from fusion.spec import Datacenter
 
 FILE = """\

@@ -9,7 +9,7 @@ from cluster.files.datacenter.resolved import resolved_text
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter_json import from_json, to_json
 from cluster.rpc.clusters import cluster_from_message, cluster_to_message
-from fusion.availability.platforms import PLATFORMS
+from fusion.settings.platforms import PLATFORMS
 from tests.support.availability.platform_estates import estate
 
 
@@ -196,8 +196,8 @@ def test_a_quorum_that_was_written_for_another_platform_is_named(tmp_path):
 @pytest.mark.parametrize(
     ("platform", "written", "expected"),
     [
-        ("fusioncompute", {}, ("zstd", 0)),
-        ("vsphere", {}, ("none", 0)),
+        ("fusioncompute", {}, ("zstd", 5)),
+        ("vsphere", {}, ("none", 5)),
         ("proxmox", {"per_host": 2}, ("none", 9)),
         ("proxmox", {"compression": "zstd"}, ("zstd", 9)),
         ("proxmox", {"overhead": "0s"}, ("none", 0)),

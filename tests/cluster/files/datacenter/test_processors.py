@@ -9,8 +9,8 @@ import pytest
 from cluster.files.datacenter import load
 from cluster.rpc.convert import host_from_message, host_to_message, vm_from_message, vm_to_message
 from fusion.errors import InvalidInput
-from fusion.hosts.compute.spec import Scheduler
-from fusion.hosts.devices.disks import DiskDevice
+from fusion.settings.disk_devices import DiskDevice
+from fusion.settings.scheduler import Scheduler
 from fusion.spec import Datacenter
 
 FILE = """

@@ -13,7 +13,7 @@ from cluster.files.datacenter import load
 from cluster.files.datacenter.schema.traffic_schema import Traffic
 from cluster.files.datacenter_json import from_json, to_json
 from fusion.errors import InvalidInput
-from fusion.networks.traffic.specification import RequestSpec, TransferSpec
+from fusion.settings.traffic import RequestSpec, TransferSpec
 from fusion.spec import Datacenter
 
 FILE = """

@@ -10,9 +10,9 @@ from cluster.files.datacenter import load
 from cluster.files.importers.importing import import_export
 from cluster.files.importers.totals import warnings
 from cluster.files.importers.trace_draft import draft
-from fusion.availability.platforms import PLATFORMS
 from fusion.availability.timers import timers_of
 from fusion.hosts.automatic_packing import packed
+from fusion.settings.platforms import PLATFORMS
 from fusion.spec import Datacenter
 from fusion.units import GIB
 from tests.cluster.files.importers.exports import proxmox_export, sheet, vsphere_export

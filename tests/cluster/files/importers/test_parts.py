@@ -12,8 +12,8 @@ from cluster.files.importers.importing import import_export
 from cluster.files.importers.unknowns import unknown_names
 from cluster.studies.answers import Answers, answers
 from fusion.errors import InvalidInput
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.units import GIB
-from fusion.unknowns.spec import Unknown, UnknownKind
 from tests.cluster.files.importers.exports import export
 from tests.cluster.files.importers.test_datastores import HA_IS_ON, rvtools
 from tests.support.commands.cli_output import Fusion

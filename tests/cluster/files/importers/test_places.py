@@ -15,7 +15,7 @@ def test_tables_name_racks_and_arrays(tmp_path: Path) -> None:
     racks, arrays = tmp_path / "racks.csv", tmp_path / "arrays.csv"
     racks.write_bytes("Host;Rack\r\nESX-01.example.org;Süd\r\n".encode("cp1252"))
     arrays.write_text("datastore\tarray\ngold\tsan-a\n", encoding="utf-16")
-    found = import_export(export(tmp_path / "csv"), [racks, arrays]).inventory
+    found = import_export(export(tmp_path / "csv"), [racks, arrays], "cp1252").inventory
     assert [host.rack for host in found.hosts] == ["Sued", "R2", "R1"]
     assert {store.name: store.array for store in found.datastores} == {
         "gold": "san-a",

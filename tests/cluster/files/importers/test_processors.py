@@ -4,7 +4,7 @@ import pytest
 
 from cluster.files.importers.processors import class_of
 from fusion.hosts.compute.power_classes import CLASSES, assumed_watts, is_class
-from fusion.policy.cpu_models import has_all_of
+from fusion.hosts.cpu_models import has_all_of
 
 GIB = 1 << 30
 

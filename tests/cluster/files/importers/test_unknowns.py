@@ -20,9 +20,9 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.scope import sentences_on_unknowns
 from fusion.errors import Refused
+from fusion.settings.unknowns import Unknown, UnknownKind
 from fusion.units import GIB
 from fusion.unknowns.sentences import unknown_sentences
-from fusion.unknowns.spec import Unknown, UnknownKind
 from tests.cluster.files.importers.exports import array_table, proxmox_export
 from tests.cluster.files.importers.test_datastores import HA_IS_ON, Estate, rvtools
 from tests.cluster.files.importers.workbooks import write_workbook

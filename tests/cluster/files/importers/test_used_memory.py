@@ -81,13 +81,16 @@ def test_live_optics(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("platform", "settings"),
-    [("proxmox", "none and overhead: 9s"), ("none", "zstd and overhead: 0s")],
+    ("platform", "settings", "boot"),
+    [
+        ("proxmox", "stream: 4Gbit/s, compression: none, overhead: 9s", "1m (assumed)"),
+        ("none", "stream: unlimited, compression: zstd, overhead: 0s", "10s (assumed)"),
+    ],
 )
-def test_command_and_file_name_the_assumptions(tmp_path, fusion, platform, settings):
+def test_command_and_file_name_the_assumptions(tmp_path, fusion, platform, settings, boot):
     source, file = proxmox_export(tmp_path, [{"type": "lxc"}], ["online"]), tmp_path / "e.yaml"
     printed = fusion("import", str(source), str(file), "--platform", platform, "--json").out
-    for words in (settings, "10 Gbit/s", "write rates", "10s (assumed)", "Proxmox restarts them"):
+    for words in (settings, "10 Gbit/s", "write rates", boot, "Proxmox restarts them"):
         assert words in printed
         assert words in file.read_text()
     assert not [key for key in load(str(file)).written_keys if "migration" in key]

@@ -5,10 +5,14 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 from cluster.files.datacenter import load
 from cluster.files.datacenter.schema.workload_schema import TracesLoad
 from cluster.files.traces.formats import Format
 from tests.cluster.files.traces.files import bitbrains
+
+pytestmark = pytest.mark.real_defaults
 
 DOCS = Path(__file__).parents[4] / "docs"
 PAGE = (DOCS / "guides/traces.md").read_text(encoding="utf-8")

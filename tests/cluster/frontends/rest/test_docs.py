@@ -3,8 +3,12 @@
 import re
 from pathlib import Path
 
+import pytest
+
 from cluster.frontends.accounts.rights import BUILT_IN_ROLES, Right
 from cluster.frontends.http import errors
+
+pytestmark = pytest.mark.real_defaults
 
 PAGE = (Path(__file__).parents[4] / "docs" / "guides/rest.md").read_text(encoding="utf-8")
 

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from fusion.hosts.gpus.spec import HostGpus
+from fusion.settings.gpus import HostGpus
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.frontends.rest_client import RestClient, with_rest
 

@@ -16,6 +16,7 @@ from cluster.live.timing.calendar import Calendar
 from cluster.live.timing.keeper import TimeKeeper
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.page import PauseCause, TimePage
+from cluster.live.timing.window import Limits, window_s
 from cluster.runtime import wall_clock
 from tests.support.launches.live_launch import becomes
 
@@ -26,11 +27,11 @@ MOST_S = 0.35
 class Machine:
     """A keeper with one member that keeps up unless it is ``blocked``."""
 
-    def __init__(self, folder, speed=1.0, silence_s=1.0):
+    def __init__(self, folder, speed=1.0, limit_s=1.0):
         self.page = TimePage.create(folder, speed)
         self.keeper = TimeKeeper(self.page)
         self.wall_s, self.unix_s = self.page.report.wall_s, self.page.report.unix_s
-        self.silence_s, self.blocked = silence_s, False
+        self.limits, self.blocked = Limits(limit_s), False
         self.slot = self.page.members.add("cna-01", MemberKind.LOOP, 0.0)
         self.run(1.0)
 
@@ -48,7 +49,8 @@ class Machine:
         while self.wall_s < until_s:
             if not self.blocked:
                 promise_s = self.now_s + self.page.grant.step_s
-                self.page.members.promise(self.slot, promise_s, self.silence_s)
+                self.page.members.set_limits(self.slot, self.limits)
+                self.page.members.promise(self.slot, promise_s)
             wait_s = self.keeper.take_turn(self.wall_s, self.unix_s)
             self.stall(max(min(wait_s, until_s - self.wall_s), 1e-4))
         return self.now_s - began_s
@@ -105,7 +107,7 @@ def test_time_waits_for_a_member_that_is_behind(machine):
 
 
 def test_the_window_follows_the_shortest_time_limit_of_any_member(machine):
-    machine.silence_s = 0.2
+    machine.limits = Limits(0.2)
     machine.run(1.0)
     machine.blocked = True
     assert machine.run(2.0) <= MOST_S / 5
@@ -261,3 +263,31 @@ def test_time_with_the_present_date_makes_up_for_waits_but_not_for_a_pause(
     machine.run(5.0)
     machine.page.paused = False
     assert machine.run(2.0) <= 2.01
+
+
+@pytest.mark.parametrize(
+    ("limits", "speed", "lags", "expected_s"),
+    [
+        (Limits(1.0), 1, True, 0.25),
+        (Limits(0.5), 10, False, 0.125),
+        (Limits(9.0), 0.1, False, 0.025),
+        (Limits(0.5, 0.5), 10, False, 0.125),
+        (Limits(0.5, 2.0), 10, True, 0.5 / 32),
+        (Limits(1.0, 0.1), 10, True, 0.01),
+        (Limits(9.0, 60.0), 10, True, 0.05),
+        (Limits(0.02, 0.02), 10, True, 0.005),
+    ],
+)
+def test_the_window_is_small_only_for_calls_on_a_machine_that_lags(limits, speed, lags, expected_s):
+    assert window_s(limits, speed, lags=lags) == expected_s
+
+
+def test_after_a_stall_a_call_in_flight_gets_many_rounds_within_its_limit(machine):
+    machine.limits = Limits(1.0, in_flight_s=1.0)
+    steps_s = []
+    for stall_s in (0.0, 1.0, 0.0):
+        machine.run(11.0)
+        machine.stall(stall_s)
+        machine.run(1.0)
+        steps_s.append(machine.page.grant.step_s)
+    assert steps_s == pytest.approx([0.1, 0.0125, 0.1])

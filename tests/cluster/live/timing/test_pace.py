@@ -10,12 +10,13 @@ from cluster.live.timing.members import MemberKind
 from cluster.live.timing.pace import LONGEST_ROUND_S, Pace
 from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock
+from cluster.live.timing.window import Limits
 from cluster.runtime import wall_clock
 
 SPEED = 2.5
 
 #: It gives the window of an experiment, 50 ms. A grant then has up to 70 ms.
-SILENCE_S, GRANT_S = 0.2, 0.07
+LIMIT_S, GRANT_S = 0.2, 0.07
 
 
 class Machine:
@@ -28,6 +29,7 @@ class Machine:
         self.clock = SharedClock(self.page)
         self.keeper = TimeKeeper(self.page)
         self.slot = self.page.members.add("cna-01", MemberKind.LOOP, 0.0)
+        self.page.members.set_limits(self.slot, Limits(LIMIT_S))
         self.turn_s = self.wake_s = self.wall_s
 
     def run(self, duration_s, cost):
@@ -43,7 +45,7 @@ class Machine:
                 worked_off_s = self.clock.now()
                 self.wake_s = self.wall_s + work_s
             else:
-                self.page.members.promise(self.slot, self.clock.next_step_s(), SILENCE_S)
+                self.page.members.promise(self.slot, self.clock.next_step_s())
                 self.wake_s = self.wall_s + self.clock.until_step_s()
                 promises += 1
         passed_s = self.clock.now() - began_s
@@ -60,7 +62,7 @@ def machine(tmp_path, monkeypatch):
 def test_a_machine_that_keeps_up_has_the_usual_pace(machine):
     speed, _ = machine.run(10.0, cost=0.05)
     assert speed == pytest.approx(SPEED, abs=0.01)
-    assert machine.page.slowdown == 1.0
+    assert machine.page.least_round_s < machine.page.grant.step_wall_s
 
 
 @pytest.mark.parametrize("cost", [1.0, 2.0, 4.0])
@@ -72,19 +74,18 @@ def test_a_starved_machine_needs_about_one_round_for_a_grant(machine, cost):
 
 def test_the_usual_pace_returns_with_the_processor(machine):
     machine.run(10.0, cost=4.0)
-    assert machine.page.slowdown > 8
+    assert machine.page.least_round_s > 8 * machine.page.grant.step_wall_s
     machine.run(10.0, cost=0.05)
     speed, _ = machine.run(2.0, cost=0.05)
     assert speed == pytest.approx(SPEED, abs=0.01)
 
 
-@pytest.mark.parametrize("usual_s", [0.002, 0.1, 0.5])
-def test_rounds_are_slowed_by_powers_of_two_up_to_a_limit(usual_s):
+def test_rounds_are_slowed_by_powers_of_two_up_to_a_limit():
     pace = Pace()
     for _ in range(50):
-        pace.note_round(usual_s, was_too_short=True)
-        assert math.log2(pace.slowdown).is_integer()
-    assert LONGEST_ROUND_S / 2 < pace.slowdown * usual_s <= max(LONGEST_ROUND_S, usual_s)
+        pace.note_round(was_too_short=True)
+        assert math.log2(pace.least_round_s).is_integer()
+    assert pace.least_round_s == LONGEST_ROUND_S
 
 
 def test_of_many_members_that_are_briefly_overdue_only_the_slowest_is_looked_up(

@@ -65,7 +65,7 @@ def test_timers_and_limits_of_calls_wait_in_a_pause_and_patience_does_not(run):
     async def scenario():
         clock, control = clock_of(run), TimeControl(run)
         async with serving(run, clock) as never:
-            async with control.paused() as status:
+            async with control.held() as status:
                 assert (status.paused, status.reached_speed) == (True, 0.0)
                 waits = [
                     asyncio.ensure_future(it) for it in (clock.sleep(0.1), never(b"", timeout=0.1))
@@ -73,10 +73,25 @@ def test_timers_and_limits_of_calls_wait_in_a_pause_and_patience_does_not(run):
                 with pytest.raises(TimeoutError):
                     async with Patience(clock).timeout(0.3):
                         await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
-                assert (await control.pause()).now_s == status.now_s == clock.now()
+                assert (await control.resume()).now_s == status.now_s == clock.now()
             slept, late = await asyncio.gather(*waits, return_exceptions=True)
             assert (slept, late.code()) == (None, grpc.StatusCode.DEADLINE_EXCEEDED)
             assert clock.now() >= status.now_s + 0.1
+
+    asyncio.run(scenario())
+
+
+def test_time_stands_still_until_the_last_hold_has_ended(run):
+    async def scenario():
+        clock, control = clock_of(run), TimeControl(run)
+        async with serving(run, clock):
+            async with control.held() as status:
+                async with control.held():
+                    pass
+                while clock.page.holds > 1:  # noqa: ASYNC110 - the server notices the end
+                    await asyncio.sleep(0.01)
+                assert (control.status().paused, clock.now()) == (True, status.now_s)
+            await clock.sleep(0.1)
 
     asyncio.run(scenario())
 
@@ -87,7 +102,7 @@ def test_a_speed_is_set_also_in_a_pause_and_a_wrong_one_changes_nothing(run):
         async with serving(run, clock_of(run)):
             assert (await control.set_speed(20.0)).speed == 20.0
             await control.pause()
-            async with control.paused():
+            async with control.held():
                 assert (await control.set_speed(0.5)).speed == 0.5
             for wrong in (0.0, 1001.0, float("nan")):
                 with pytest.raises(InvalidInput, match=r"must be from 0\.01 to 1000"):

@@ -71,8 +71,9 @@ def test_a_cpu_limit_takes_effect_at_once() -> None:
         async with running(World(tick_s=1000.0)) as world:
             await world.start(vm(percent=100.0))
             cpu = common_pb2.CpuQos(shares=500, limit_mhz=1200.0, reservation_mhz=300.0)
-            await world.orders.SetVmCpu(
-                agent_pb2.SetVmCpuRequest(command=world.command(), vm=VM, cpu=cpu)
+            spec, mask = common_pb2.VmSpec(cpu=cpu), FieldMask(paths=["cpu"])
+            await world.orders.ReconfigureVm(
+                agent_pb2.ReconfigureVmRequest(command=world.command(), vm=VM, spec=spec, mask=mask)
             )
             row = (await world.listed())[VM]
             assert row.cpu == cpu

@@ -14,8 +14,8 @@ from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.runtime.network import Plane
 from fusion.availability.fault_tolerance.overhead import overhead
 from fusion.availability.fault_tolerance.primary import Phase
-from fusion.hosts.memory.spec import WriteSet
 from fusion.migration.wire import Path
+from fusion.settings.guest_memory import WriteSet
 from fusion.vms.states import VmState
 from tests.support.availability.fault_tolerance_world import (
     ALONE,

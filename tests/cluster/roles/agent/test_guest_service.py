@@ -21,8 +21,8 @@ from cluster.runtime.network import Plane
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.telemetry.metrics.agent import CallOutcome
 from cluster.telemetry.metrics.storage import Operation
+from fusion.settings.guest_faults import HANG_DETECTED_S
 from fusion.spec import ArraySpec, DatastoreSpec
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 from fusion.vms.states import VmState
 from tests.support.storage.storage_world import LEASE_S, SAN_1, StorageWorld, disk_vm, storing
 from tests.support.worlds.agent_world import host, vm

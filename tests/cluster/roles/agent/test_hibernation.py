@@ -11,7 +11,7 @@ from cluster.roles.agent.hibernation.memory_image import FIRST_BYTES, MOST_BYTES
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import common_pb2
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.vms.states import VmState
 from tests.support.migration.agent_migration_world import (
     EPOCH,

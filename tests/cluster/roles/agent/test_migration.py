@@ -14,8 +14,8 @@ from cluster.rpc.v1 import common_pb2, service_pb2, service_pb2_grpc
 from cluster.runtime.network import Plane
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.telemetry.metrics.agent import AgentMetrics
-from fusion.hosts.memory.spec import GuestMemory, WriteSet
-from fusion.migration.settings import HANDOVER_S, Compression, MigrationSettings, NoConvergence
+from fusion.settings.guest_memory import GuestMemory, WriteSet
+from fusion.settings.migration import HANDOVER_S, Compression, MigrationSettings, NoConvergence
 from fusion.spec import GIB
 from fusion.vms.states import VmState
 from tests.support.migration.agent_migration_world import (

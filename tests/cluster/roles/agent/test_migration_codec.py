@@ -13,9 +13,9 @@ from cluster.roles.agent.migration.codec import pack, unpack
 from cluster.roles.agent.migration.framing import Data
 from fusion.errors import FusionError
 from fusion.hosts.memory.content import pages
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
 from fusion.migration.packing import packed, packed_share, packing_bytes_s
-from fusion.migration.settings import Compression
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content
+from fusion.settings.migration import Compression
 
 COMPRESSORS = [Compression.LZ4, Compression.ZSTD]
 NOT_ZERO = [content for content in CONTENTS if content is not Content.ZERO]

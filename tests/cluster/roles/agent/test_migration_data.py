@@ -26,9 +26,9 @@ from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.fleet.vm_counters import VmCounters
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.hosts.memory.ram import GuestRam, PageBatch
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix, WriteSet
 from fusion.migration.page_cost import cost_of
-from fusion.migration.settings import Compression, MigrationSettings
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix, WriteSet
+from fusion.settings.migration import Compression, MigrationSettings
 from fusion.spec import VmSpec
 from fusion.vms.states import VmState
 from tests.support.migration.agent_migration_world import (

@@ -9,7 +9,7 @@ from cluster.roles.agent.networks.port_exchanges import Sizes
 from cluster.roles.agent.traffic.batch import Batch, Ends, column, joined, numbers
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from fusion.networks.switching.ports import Port
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 
 def copy(vm: int, lease_until_s: float = 10.0) -> VmCopy:

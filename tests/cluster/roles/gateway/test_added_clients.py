@@ -25,6 +25,7 @@ def test_an_added_client_sends_until_it_is_ended() -> None:
     async def scenario() -> None:
         async with running(World(a_client())) as world:
             await world.at(3.2)
+            assert len(await world.seen()) == 1
             assert await add(world, EXTRA) == [1]
             await world.at(8.2)
             _, extra = await world.seen(verify=True)

@@ -36,9 +36,9 @@ def test_acknowledged_data_survives_a_crash() -> None:
             assert world.facts.datastores() == before
             assert world.facts.epoch(1) == 3
             assert list(world.facts.offsets(1, 0)) == [0, 4096, 8192]
-            assert world.facts.has_block(1, 0, 4096)
-            assert not world.facts.has_block(1, 1, 0)
-            assert not world.facts.has_block(9, 0, 0)
+            assert 4096 in world.facts.offsets(1, 0)
+            assert 0 not in world.facts.offsets(1, 1)
+            assert 0 not in world.facts.offsets(9, 0)
             assert world.facts.data(1, 0, 8192) == b"third"
             assert world.facts.data(1, 0, 1) is None
             assert await world.read(1, 3) == {0: b"first", 4096: b"second", 8192: b"third"}
@@ -176,7 +176,7 @@ def test_a_write_whose_caller_stopped_waiting_is_carried_out_once() -> None:
             begun_s = world.clock.now()
             with fails_with(grpc.StatusCode.DEADLINE_EXCEEDED):
                 await world.stub.Write(write_request(1, 1, [(0, b"x")]), timeout=0.001)
-            assert not world.facts.has_block(1, 0, 0)
+            assert 0 not in world.facts.offsets(1, 0)
             await world.write(1, 1, (0, b"x"))
             assert world.clock.now() > begun_s + 1.0
             assert (await world.datastore()).allocated_bytes == 4096

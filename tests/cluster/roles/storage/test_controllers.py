@@ -10,11 +10,11 @@ from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.volume_controller import VolumeController
 from cluster.roles.storage.write_order import Sender
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, InvalidInput, Refused, ReservationConflict
 from fusion.spec import GIB, ArraySpec, DatastoreSpec
 from fusion.storage.attachments import Attachment
 from fusion.storage.reservations import Action, ReservationCommand, ReservationType
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk
 from fusion.vms.guest.block_ranges import StoredBlock
 

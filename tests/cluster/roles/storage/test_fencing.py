@@ -57,7 +57,7 @@ def test_a_write_under_way_at_a_fence_is_refused() -> None:
             assert not write.done()
             with fails_with(BARRED, "1 is fenced"):
                 await write
-            assert not world.facts.has_block(1, 0, 0)
+            assert 0 not in world.facts.offsets(1, 0)
 
     in_virtual_time(scenario())
 

@@ -250,14 +250,8 @@ def test_impossible_requests_are_refused_with_a_reason() -> None:
                 await save(world, (0, b"a"), datastore="ds-2")
             with fails_with(REFUSED, "the memory image has 1 parts, not 2"):
                 await save(world, (1, b"b"), total=2)
-            drop = pb.DropMemoryRequest(vm_number=1, image_epoch=IMAGE)
-            with fails_with(
-                REFUSED, "its memory image for epoch 5 will be dropped when a higher epoch"
-            ):
-                await world.images.DropMemory(drop)
             await world.fence(1, IMAGE)
             await world.fence(1, BACK)
-            await world.images.DropMemory(drop)
             assert await taken(world) == 0
             await hand_over(world, BACK, BACK + 1)
             with fails_with(NOT_FOUND, "there is no memory image of VM i-00000001 at epoch 7 here"):

@@ -14,10 +14,10 @@ from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.volume_controller import VolumeController
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from fusion.base.seeds import generator
+from fusion.base.volume_id import VolumeId
 from fusion.errors import DatastoreFull, FusionError, NotFound, Refused
 from fusion.spec import GIB, ArraySpec, DatastoreSpec
 from fusion.storage.attachments import Attachment
-from fusion.storage.volume_id import VolumeId
 from fusion.storage.volumes import Disk
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.guest.block_ranges import StoredBlock

@@ -218,7 +218,7 @@ def test_observe_write_names_the_files(tmp_path: Path, fusion: Fusion) -> None:
     assert said.code == 0
     assert said.document["datacenter"] == "migration"
     files = {Path(file) for file in said.document["files"]}
-    assert files == {file for file in (tmp_path / "out").rglob("*") if file.is_file()}
+    assert files == {file for file in (tmp_path / "out").rglob("[!.]*") if file.is_file()}
     alerts = (tmp_path / "out" / "rules" / "alerts.yaml").read_text()
     assert 'datacenter="migration"' in alerts
 
@@ -236,12 +236,12 @@ def test_observe_write_takes_rates_over_four_scrapes(
     tmp_path: Path, fusion: Fusion, options: list[str], window: str, step: str
 ) -> None:
     assert fusion("observe", "write", str(tmp_path), *options).code == 0
-    for file in (tmp_path / "rules").iterdir():
+    for file in (tmp_path / "rules").glob("*.yaml"):
         long_window, last_known = f"{5 * int(window[:-1])}s", "1d"
         assert set(re.findall(r"\[(\w+)\]", file.read_text())) == {window, long_window, last_known}
-    (source,) = (tmp_path / "grafana" / "provisioning" / "datasources").iterdir()
+    (source,) = (tmp_path / "grafana" / "provisioning" / "datasources").glob("*.y*ml")
     assert f"timeInterval: {step}" in source.read_text()
-    for file in (tmp_path / "dashboards").iterdir():
+    for file in (tmp_path / "dashboards").glob("*.json"):
         document = json.loads(file.read_text())
         steps = {one["interval"] for it in all_panels(document) for one in it.get("targets", [])}
         steps |= {one["step"] for one in document["annotations"]["list"]}

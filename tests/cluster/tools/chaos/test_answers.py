@@ -91,7 +91,7 @@ def views(evidence):
         ({}, RESTART, 19, ""),
         (STATED_BOOT, RESTART, 60, "storage.lease 9s; 40s more would fail"),
         (STATED_BOOT | {"storage": {"lease": "9s"}}, RESTART, 60, ""),
-        ({"platform": "vsphere"}, RESTART, 60, "vms.boot 10s; 40s more would fail"),
+        ({"platform": "vsphere"}, RESTART, 60, "vms.boot 1m; 40s more would fail"),
         (
             {"platform": "proxmox"},
             [("host-boot", "h1", 120)],

@@ -16,6 +16,8 @@ from fusion.chaos.experiment.figures import FIGURES
 from fusion.chaos.experiment.spec import When
 from fusion.chaos.faults.kinds import FaultKind
 
+pytestmark = pytest.mark.real_defaults
+
 PAGES = Path(__file__).parents[4] / "docs"
 GUIDE = (PAGES / "guides/chaos.md").read_text(encoding="utf-8")
 REFERENCE = (PAGES / "reference/experiment-file.md").read_text(encoding="utf-8")

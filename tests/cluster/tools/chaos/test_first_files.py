@@ -351,22 +351,6 @@ def test_the_summary_says_why_a_platform_has_not_restarted_a_vm(kind, targets, w
 
 
 @pytest.mark.parametrize(
-    ("takeover", "targets", "is_named"),
-    [
-        ({}, {"host_of": "db-1"}, True),
-        ({"takeover": "1s"}, {"host_of": "db-1"}, False),
-        ({}, "*", False),
-    ],
-)
-def test_the_summary_names_a_takeover_that_takes_no_time(takeover, targets, is_named, tmp_path):
-    changes = fault(at="2s", targets=targets) | {"duration": "10s", "settle": "2s"}
-    output = fusion(
-        "chaos", "run", "--verbose", written(tmp_path, needs(any="db-*", **takeover), **changes)
-    )[1]
-    assert ("requests to any db-* switch to another VM instantly" in output) == is_named
-
-
-@pytest.mark.parametrize(
     ("text", "fix"),
     [
         ("question: Pull the cable: is it back?", "put quotes around text that contains a colon"),
@@ -407,15 +391,6 @@ def test_the_summary_names_the_vms_without_answers(clients, duration, is_open, t
     _, output = fusion("chaos", "run", "--verbose", file)
     assert "db-1: down for" in output
     assert ("still down" in output) == is_open
-
-
-def test_a_takeover_is_named_although_the_other_member_fails_later(tmp_path):
-    crashes = [{"kind": "guest_crash", "targets": f"db-{it}", "at": f"{4 * it}s"} for it in (1, 2)]
-    file = written(tmp_path, needs(any="db-*"), faults=crashes, duration="25s", settle="2s")
-    assert (
-        "requests to any db-* switch to another VM instantly"
-        in fusion("chaos", "run", "--verbose", file)[1]
-    )
 
 
 def test_the_keys_of_an_order_among_the_faults_get_no_hints_for_faults(tmp_path):

@@ -10,7 +10,7 @@ from cluster.rpc.v1 import balancing_pb2, common_pb2, vrm_pb2
 from cluster.tools.chaos.observation.host_loads import HostLoads
 from cluster.tools.chaos.observation.measurements import HostSample
 from cluster.tools.chaos.results.balancing_outcomes import move_outcomes
-from fusion.policy.balancing.settings import Automation, BalancingSettings
+from fusion.settings.balancing import Automation, BalancingSettings
 from fusion.spec import Admission, AdmissionKind, ClusterSpec, Datacenter
 from tests.support.worlds.vrm_world import datacenter, host
 

@@ -1,27 +1,23 @@
 """Waits of time and stalls of machines in the evidence of live experiments."""
 
 import asyncio
-import math
 from dataclasses import replace
 
 import pytest
 
 from cluster.live.network.network import LiveNetwork
+from cluster.live.network.process_delays import delays_of_processes
 from cluster.live.run.machines import Silence
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.clock import LiveClock
-from cluster.live.timing.page import TimePage
-from cluster.live.timing.shared_clock import SharedClock
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.live.delays import (
     delays_behind,
-    delays_of_processes,
     late_faults_in,
     silences_in,
     stalls_in,
 )
-from cluster.tools.chaos.live.precision import Precision
 from fusion.chaos.experiment.evidence import Judgement, Measurement, ObservedFault, Run
 from fusion.chaos.experiment.verdict import explain_waits, judge
 from tests.support.launches.live_launch import free_address
@@ -100,16 +96,6 @@ def test_a_process_that_follows_the_wall_clock_serves_its_delays():
     found = asyncio.run(scenario())
     assert (set(found), list(found["cna-03"])) == ({"cna-01", "cna-03"}, [])
     assert max(late_s for _, late_s in found["cna-01"]) > 29
-
-
-def test_an_experiment_asks_for_a_small_window_once_the_machine_was_behind(tmp_path):
-    page = TimePage.create(tmp_path, 1.0)
-    precision = Precision(load("a-protected-database-loses-its-host").experiment, SharedClock(page))
-    asked_s = []
-    for share in (1.0, 0.8, 1.0):
-        page.report = page.report._replace(share=share)
-        asked_s.append(precision.silence_s())
-    assert asked_s == [math.inf, 1 / 8, 1 / 8]
 
 
 @pytest.mark.parametrize(

@@ -11,7 +11,7 @@ import pytest
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.tools.chaos.observation.vm_traffic import VmTraffic, traffic_outcomes
 from fusion.networks.traffic.latencies import classes_of
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.traffic import RequestSpec
 
 REQUESTS = (RequestSpec("sql", "web-1", "db", 5432), RequestSpec("sql", "app-1", "db", 5432))
 FAST, SLOW = (int(classes_of(latency_s)) for latency_s in (0.001, 0.5))

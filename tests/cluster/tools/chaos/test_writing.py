@@ -18,7 +18,6 @@ from cluster.tools.chaos.file.expansion import expand
 from cluster.tools.chaos.file.schema import ExperimentFile
 from cluster.tools.chaos.file.writing import fault_entry, service_entry
 from cluster.tools.survey.analysis.failures import failures_of
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.chaos.experiment.spec import PlannedFault, Selector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import (
@@ -32,6 +31,7 @@ from fusion.chaos.faults.parameters import (
     Direction,
     Key,
 )
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 from tests.support.worlds.small_worlds import small_datacenter
 
 SIZE = {"vcpus": 1, "mhz": 2000, "memory": "2GiB"}

@@ -6,11 +6,11 @@ from collections import Counter
 import pytest
 
 from cluster import Datacenter
+from cluster.live.actors.power import LivePower
 from cluster.rpc.faults import fault_from_message, fault_message
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.telemetry.state_history.accounts import tables as account_tables
-from cluster.telemetry.state_history.health.tables import with_health
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.simulated.simulated_experiment import run_in_new_world
 from cluster.tools.console.catalog import read
@@ -29,6 +29,14 @@ from tests.support.storage.pools import crash, pooled
 def tables_of(dc, folder):
     dc.write_run(folder / "run")
     return read(folder / "run").document["tables"]
+
+
+def tables_without_accounts(folder):
+    """Return the tables of a run as if it had been recorded in format 1, without accounts."""
+    document = json.loads((folder / "picture.json").read_text())
+    del document["tables"]["accounts"]
+    (folder / "picture.json").write_text(json.dumps(document | {"format": 1}))
+    return read(folder).document["tables"]
 
 
 def compare_with_experiment(folder, file, faults, duration_s):
@@ -155,20 +163,22 @@ def test_many_outages_are_complete_although_seldom_calculated(tmp_path, monkeypa
 
 def test_each_crash_by_hand_is_one_failure_with_its_effect_on_the_pool(tmp_path):
     with pooled(5, top={"platform": "proxmox"}) as dc:
-        for host in ("h1", "h2"):
-            crash(dc, host)
-            dc.run(60)
+        dc._driver.do(lambda it: LivePower(it.network).off("h1"))  # no fault explains this one
+        dc.run(60)
+        crash(dc, "h2")
+        dc.run(60)
         tables = tables_of(dc, tmp_path)
-    assert [row["hosts"] for row in tables["outages"].values()] == [["h1"], ["h2"]]
+    assert [(row["hosts"], row["faults"]) for row in tables["outages"].values()] == [
+        (["h1"], []),
+        ([], [{"kind": "host_crash", "targets": ["h2"]}]),
+    ]
     causes = {row["cause"] for row in tables["waits"].values()}
     assert causes >= {"fencing", "pool-stall", "pool-blocked"}
 
 
 def test_a_record_without_accounts_has_the_phases_of_its_failovers(tmp_path):
     compare_with_experiment(tmp_path, CLIENT, [fault("host_crash", 2)], 30)
-    document = json.loads((tmp_path / "run" / "picture.json").read_text())
-    del document["facts"]["has_accounts"], document["tables"]["accounts"]
-    tables = with_health(document)["tables"]
+    tables = tables_without_accounts(tmp_path / "run")
     (account,) = tables["accounts"].values()
     assert {it["cause"] for it in account["phases"]} >= {"detection", "fencing", "guest-boot"}
     (failure,) = tables["outages"].values()
@@ -184,9 +194,9 @@ def test_a_vm_that_ha_gave_up_is_down_until_its_start_in_a_record_without_accoun
         dc.vms["a"].start()
         dc.run(5)
         ends_s = {it["name"]: it["ended"] for it in tables_of(dc, tmp_path)["accounts"].values()}
-    document = json.loads((tmp_path / "run" / "picture.json").read_text())
-    del document["facts"]["has_accounts"], document["tables"]["accounts"]
-    rows = {row["name"]: row for row in with_health(document)["tables"]["accounts"].values()}
+    rows = {
+        row["name"]: row for row in tables_without_accounts(tmp_path / "run")["accounts"].values()
+    }
     assert {vm: row["ended"] for vm, row in rows.items()} == pytest.approx(ends_s, abs=1)
     assert rows["b"]["ended"] is None
     assert "HA is off" in rows["b"]["phases"][-1]["text"]

@@ -23,7 +23,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError
 from tests.browser.datacenters import halle
-from tests.browser.orders import dispatcher_of, outside
+from tests.browser.orders import WorldFaults, dispatcher_of, outside
 
 OTHER_HOSTS = [f"cna-{number:02d}" for number in range(2, 7)]
 
@@ -37,7 +37,7 @@ def world(tmp_path) -> Iterator[SimulatedWorld]:
 
 
 def faults_of(world: SimulatedWorld) -> FaultRequests:
-    return dispatcher_of(world)[1]
+    return dispatcher_of(world, WorldFaults(world))[1]
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from cluster.tools.console.catalog import read
-from cluster.tools.console.older_events import with_takeovers
+from cluster.tools.console.upgrades.events import add_takeovers
 from tests.released.interfaces import DATA
 
 #: Written by version 0.5, in which h1 crashes, and ``pay`` continues on h2.
@@ -26,4 +26,5 @@ def test_an_older_record_has_its_takeover(tmp_path: Path, dropped: str) -> None:
 def test_events_are_not_parsed_if_a_record_has_the_table() -> None:
     event = [1.0, "warning", "vm.taken-over", "pay", "continues on h2, its standby, after h1", "h2"]
     document = {"tables": {"takeovers": {}}, "logs": {"events": [event]}}
-    assert with_takeovers(document) == document
+    add_takeovers(document)
+    assert document["tables"] == {"takeovers": {}}

@@ -255,7 +255,7 @@ def test_wrong_forms_are_refused(operator: Operator, do: str, document: dict, re
         operator.ask(do, **document)
 
 
-@pytest.mark.parametrize("do", ["vm.create", "drs.set", "host.heal"])
+@pytest.mark.parametrize("do", ["vm.create", "drs.set", "host.power-on"])
 def test_using_vms_is_not_enough_to_manage_them_or_hosts(operator: Operator, do: str) -> None:
     with pytest.raises(FusionError, match="permission"):
         operator.ask(do, Visitor("bob", frozenset({Right.VIEW, Right.USE_VMS})))

@@ -97,7 +97,7 @@ def test_a_reader_that_never_reads_is_given_up(feeder: Feeder) -> None:
             look(feeder, 1)
             assert page.records(1) == [FRAME]
         wait_for(lambda: feeder.picture.pages.number == 1)
-        assert feeder.picture.pages.behind == 0
+        assert feeder.behind == 0
 
 
 def test_a_slow_reader_gets_its_updates_and_begins_anew(feeder: Feeder) -> None:

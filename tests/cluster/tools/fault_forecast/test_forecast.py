@@ -61,7 +61,7 @@ def forecast_in(folder: Path, *faults: tuple[float, Fault], known: bool = True) 
     assert expected.keys() == ran_s.keys()
     assert expected == pytest.approx(ran_s, abs=2.0)
     assert found.notes == (
-        () if known else ("cna-1 hasn't sent a heartbeat for 7 s, and is treated as dead",)
+        () if known else ("cna-1 hasn't sent a heartbeat for 6 s, and is treated as dead",)
     )
     return found
 

@@ -43,7 +43,7 @@ def test_an_export_goes_on_with_the_rebuild_and_the_data(tmp_path):
         progress = tank_of(dc).rebuild.progress
         file = export(dc, tmp_path / "now.json")
         surveyed, notes = survey_start(present_of(dc))
-    assert surveyed.pools["tank"].state.absences[0].rebuild_from_s > 20
+    assert surveyed.pools["tank"].state.absences[0].rebuild_from_s == 15  # after its launch
     assert any("tank is degraded" in each for each in notes)
     with Datacenter.simulate(file) as dc:
         tank = tank_of(dc)

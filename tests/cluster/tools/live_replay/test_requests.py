@@ -97,7 +97,8 @@ def test_an_import_becomes_a_vm_with_the_same_settings() -> None:
     log = entry(1, "VmTransfers/ImportVm", piece, task(1, "i-00000105", "copy"))
     (change,), missing = translated(log, specs={"copy": spec})
     assert isinstance(change.message, vrm.CreateVmRequest)
-    spec.on_guest_fault_given = True  # or the platform would replace it
+    spec.on_guest_fault_given = True  # or the platform would replace these
+    spec.given_timers.extend(["boot_s", "shutdown_s", "disk_timeout_s"])
     assert (change.message.spec, missing) == (spec, [])
     changes, (sentence,) = translated(log)
     assert (changes, "copy" in sentence) == ([], True)

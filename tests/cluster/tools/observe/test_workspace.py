@@ -5,16 +5,12 @@ from __future__ import annotations
 import errno
 import os
 import shutil
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from cluster.live.run import disk
-from cluster.runtime.quiet import Skip
 from cluster.simulated.runs import provenance
-from cluster.simulated.runs.manifest import read_manifest
-from cluster.tools.observe import recorded_runs
 from cluster.tools.observe.recorded_runs import read_recorded_run
 from cluster.tools.observe.replay import key_of
 from cluster.tools.observe.session import observe_record
@@ -66,11 +62,3 @@ def test_a_full_disk_is_explained(tmp_path, monkeypatch, is_seen_in_advance):
         monkeypatch.setattr(Workspace, "claim", fail)
     with pytest.raises(Refused, match=r"is full.*; free up space, or set FUSION_HOME"):
         observe_record(RECORD, (), terminal=None)
-
-
-def test_skips_among_the_changes_of_a_record_are_shortcuts(monkeypatch):
-    assert not read_recorded_run(RECORD).has_shortcuts
-    manifest = read_manifest(RECORD)
-    skipping = replace(manifest, request=replace(manifest.request, changes=(Skip(1.0, 5.0, 1.0),)))
-    monkeypatch.setattr(recorded_runs, "read_manifest", lambda _: skipping)
-    assert read_recorded_run(RECORD).has_shortcuts

@@ -19,15 +19,14 @@ OWN = code_version()
     [
         (OWN, ""),
         (
-            replace(OWN, versions={**OWN.versions, "numpy": "1.0"}, files="", rounding=""),
+            replace(OWN, versions={**OWN.versions, "numpy": "1.0"}, files=""),
             "it has a different version of the emulator: numpy 1.0 instead of "
             + OWN.versions["numpy"],
         ),
         (
-            replace(OWN, files="", rounding=""),
+            replace(OWN, files=""),
             "it has a different version of the emulator: some of its files differ",
         ),
-        (replace(OWN, rounding=""), "its CPU rounds numbers differently"),
     ],
 )
 def test_differences(other: object, difference: str) -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 from cluster.tools.remedies.spreading import Spread, more_members
-from fusion.availability.services.spec import GroupKind, ServiceGroup
+from fusion.settings.services import GroupKind, ServiceGroup
 
 
 def group(kind, size, least):

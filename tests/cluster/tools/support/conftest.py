@@ -21,7 +21,7 @@ from cluster.live.run.saved_datacenter import save_datacenter
 from cluster.live.servers import login
 from cluster.rpc.v1.vrm_pb2 import VmOrder
 from cluster.simulated.world.stores import SimulatedStores
-from fusion.availability.alarm_rules.receivers import AlarmReceivers
+from fusion.settings.alarm_receivers import AlarmReceivers
 from tests.support.worlds.site import site
 
 LAUNCHED_AT = 1_800_000_000.0

@@ -69,6 +69,12 @@ def test_nothing_is_found_and_nothing_is_connected_to(state, fusion, monkeypatch
     assert (result.code, result.out[:19]) == (0, "no findings in shop")
 
 
+def test_it_says_when_the_system_cannot_tell_users(state, fusion, monkeypatch):
+    monkeypatch.setattr("cluster.system.peers._open_socket_diagnostics", lambda: None)
+    (unchecked,) = fusion("audit", "--json").document["unchecked"]
+    assert "any local user can control the datacenter" in unchecked
+
+
 def test_ports_count_as_unchecked_if_the_system_shows_none(state, fusion, monkeypatch):
     monkeypatch.setattr(SocketTables, "may_omit_sockets", True)
     document = fusion("audit", "--json").document

@@ -18,7 +18,7 @@ from cluster.rpc.networks import KINDS
 from cluster.tools.support.collection import included, parties
 from cluster.tools.support.collection.messages import all_types
 from cluster.tools.support.databases import tables_of
-from fusion.programs.spec import Programs
+from fusion.settings.programs import Programs
 from fusion.spec import Datacenter
 
 DECIDED = included.TEXTS | included.LEFT_OUT_TEXTS

@@ -14,6 +14,7 @@ from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.terminal.failure_words import worst_failure
 from fusion.cells import couplings
 from tests.support.commands.single_role import result_alone
+from tests.support.experiments.planned_pairs import planned_pairs
 from tests.support.experiments.small_estate import ESTATE, array, hosts, vm
 from tests.support.generated.split_and_whole import differences_of_failures, load
 
@@ -113,7 +114,7 @@ def _pairs(file):
         survey.try_singles()
         after = sum(survey.untried_pairs().values())
         list(run.run([survey.alone(it) for it in survey.failures]))
-        parts = [[it.part for _, it in case.failures] for case in survey.planned_pairs()]
+        parts = [[it.part for _, it in case.failures] for case in planned_pairs(survey)]
     of_hosts = (both for both in parts if all(part.role == "host" for part in both))
     return {first.name[0] + second.name[0] for first, second in of_hosts}, before, after
 

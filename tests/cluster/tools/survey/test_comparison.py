@@ -12,8 +12,8 @@ from cluster.tools.survey.report.comparison import changes
 from cluster.tools.survey.result import Surveyed, SurveyResult
 from cluster.tools.survey.terminal.comparison_text import comparison_lines, saved
 from cluster.tools.survey.yearly.year import Difference
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.health.vm_fates.fates import FateKind, VmFate
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 from tests.cluster.tools.survey.results import LONG, result
 
 

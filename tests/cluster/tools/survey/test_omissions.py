@@ -88,7 +88,7 @@ def test_a_replica_that_finds_no_host_is_not_blamed(tmp_path: Path) -> None:
     tree["clusters"][0]["rules"] = [{"name": "apart", "kind": "keep-apart", "vms": "db-*"}]
     [spot] = deaths(tmp_path, tree, roles=("rack",), pairs=False).weak_spots
     assert (
-        spot.services[0].why == "all VMs in db-* are in rack a; 8s fencing of h2, 2s booting db-2"
+        spot.services[0].why == "all VMs in db-* are in rack a; 7s fencing of h2, 2s booting db-2"
     )
 
 
@@ -104,7 +104,7 @@ def test_an_import_is_summed_up_by_failure(fusion: Fusion, tmp_path: Path) -> No
     result = deaths(tmp_path, file, pairs=False)
     assert [service.name for service in result.services] == ["desk2", "desk1"]
     for output in outputs(result):
-        assert "1 VM recovered within 3" in output
+        assert "1 VM recovered within 1m2" in output
         assert "desk2 (host down, until repaired)" in output
         assert "each running VM counts as one" in output
         assert "assumed to be in one rack" in output

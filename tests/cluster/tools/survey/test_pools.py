@@ -93,7 +93,7 @@ def test_a_death_stalls_a_service_and_two_block_it(tmp_path):
 @pytest.mark.parametrize(
     ("keys", "rebuilt_s"),
     [
-        ({}, {"on-h1": 810, "on-h5": 817}),
+        ({}, {"on-h1": 808, "on-h5": 815}),
         pytest.param({"used": "1500GiB"}, {"on-h1": float("inf")}, marks=NIGHTLY),
         pytest.param(
             {"top": {"clusters": [{"name": "a", "ha": False}]}},

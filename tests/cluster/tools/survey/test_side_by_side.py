@@ -147,8 +147,8 @@ def test_the_page_and_the_terminal_say_the_same(fusion, tmp_path):
     for text in (" ".join(done.out.split()), page):
         assert "1 VM is missing or off: web" in text
         assert "Nothing counts as better" in text
-        assert "built-in*" in text
-        assert "no source was found for FusionCompute" in text
+        assert "demo*" in text
+        assert "(with an assumed lease of 60s)" in text
         assert "assumed rack" in text
         assert "Not counted: prices and licences, single-disk failures, storage traffic" in text
     for number, design in enumerate(json.loads((out / "survey.json").read_bytes())["designs"], 1):

@@ -22,6 +22,7 @@ from cluster.tools.survey.survey import Survey
 from fusion.chaos.experiment.spec import Experiment
 from fusion.spec import Datacenter
 from tests.support.commands.single_role import alone
+from tests.support.experiments.planned_pairs import planned_pairs
 from tests.support.generated.generator import generate
 from tests.support.plugins.seeded_tests import at_night
 
@@ -82,7 +83,7 @@ def _try_sample(run: Trials, kinds: int) -> list[Case]:
     of_kind = {(each.part.role, each.words): each for each in others}
     cases = [survey.alone(each) for each in (death, *[*of_kind.values()][:kinds])]
     list(run.run(cases))
-    pairs = survey.planned_pairs()
+    pairs = planned_pairs(survey)
     cases += random.sample(pairs, min(len(pairs), kinds // 3))
     return [result.case for result in run.run(cases)]
 

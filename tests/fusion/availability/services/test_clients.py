@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from fusion.availability.services.clients import frequent, own_clients, with_service_clients
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 from fusion.spec import ClientSpec, PlannedVm
 from tests.support.migration.migration_facts import a_vm
 

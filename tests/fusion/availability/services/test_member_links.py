@@ -4,13 +4,13 @@ import math
 
 import pytest
 
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState
 from fusion.availability.services.tracker import ServiceTracker
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import BandwidthLimit, Direction, LinkCut, LinkImpairment
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.lanes import Lanes
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 
 
 def fault(targets, peers, effect=LinkCut, **keys):

@@ -12,10 +12,10 @@ from fusion.availability.services.history import ServiceHistory
 from fusion.availability.services.meter import Checkpoint, ServiceMeter
 from fusion.availability.services.outages import Outage
 from fusion.availability.services.silences import ClientSilences
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.traffic import TrafficSilences
-from fusion.networks.traffic.specification import RequestSpec
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
+from fusion.settings.traffic import RequestSpec
 from fusion.spec import ClientSpec
 
 APPS = ("app-1", "app-2")

@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.availability.services.outages import Outage, OutagePeriod, outages
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState, State
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 
 KINDS = {
     "any": (GroupKind.ANY, 1),

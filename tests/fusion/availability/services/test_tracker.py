@@ -11,9 +11,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.availability.services.outages import outages
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.tracker import ServiceTracker, state_at
+from fusion.settings.services import GroupKind, ServiceGroup, ServiceSpec
 
 END_S = 100.0
 VMS = ("vm-1", "vm-2", "vm-3", "vm-4")

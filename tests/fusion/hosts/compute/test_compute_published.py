@@ -9,9 +9,9 @@ from __future__ import annotations
 import pytest
 
 from fusion.fleet.fleet import Fleet
-from fusion.hosts.compute.spec import Scheduler
-from fusion.hosts.memory.spec import GuestMemory
-from fusion.hosts.numa.spec import VmNuma
+from fusion.settings.guest_memory import GuestMemory
+from fusion.settings.numa import VmNuma
+from fusion.settings.scheduler import Scheduler
 from fusion.spec import GIB, NO_DOM0, Constant, CpuQos, HostSpec, VmSpec
 
 MHZ = 2400.0

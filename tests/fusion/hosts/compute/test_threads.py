@@ -7,8 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.hosts.compute.spec import BOTH_THREADS
 from fusion.hosts.compute.threads import core_paces
+from fusion.settings.scheduler import BOTH_THREADS
 
 CORES = 8.0
 

@@ -6,8 +6,8 @@ import numpy as np
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.hosts.compute.spec import LEAST_RUN_S
 from fusion.hosts.compute.waking import wakes_s
+from fusion.settings.scheduler import LEAST_RUN_S
 
 SLICE_S = 0.03
 

@@ -13,8 +13,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.hosts.memory.content import pages
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
 from fusion.hosts.memory.tiles import TILES
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content
 
 NOT_ZERO = [content for content in CONTENTS if content is not Content.ZERO]
 
@@ -87,7 +87,7 @@ def test_contents_are_not_alike(one: Content, other: Content) -> None:
 DIGEST = """
 import hashlib
 from fusion.hosts.memory.content import pages
-from fusion.hosts.memory.spec import CONTENTS
+from fusion.settings.guest_memory import CONTENTS
 print(hashlib.sha256(b"".join(pages(1, 2, 3, each, 40) for each in CONTENTS)).hexdigest())
 """
 

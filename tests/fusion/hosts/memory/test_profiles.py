@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from fusion.hosts.memory.layout import check
 from fusion.hosts.memory.profiles import PROFILES
-from fusion.migration.settings import Compression, MigrationSettings, NoConvergence
+from fusion.settings.migration import Compression, MigrationSettings, NoConvergence
 from tests.support.migration.lone_migration import forecast
 
 GIB = 1 << 30

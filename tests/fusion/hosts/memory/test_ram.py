@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.memory.layout import check, layout
 from fusion.hosts.memory.ram import GuestRam, PageBatch, ReceivedRam
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix, WriteSet
+from fusion.settings.guest_memory import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix, WriteSet
 
 MIB = 1 << 20
 MEMORY_BYTES = 512 * MIB

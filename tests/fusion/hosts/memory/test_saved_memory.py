@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.hosts.memory.ram import GuestRam, PageBatch
 from fusion.hosts.memory.saving import SavedMemory
-from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.settings.guest_memory import PAGE_BYTES
 from fusion.spec import GIB
 
 WEB = PROFILES["web-server"].of(2 * GIB)

@@ -4,7 +4,7 @@ import pytest
 
 from fusion.hosts.memory.ram import GuestRam
 from fusion.hosts.memory.sharing import MemoryOrigin, written_pages
-from fusion.hosts.memory.spec import PAGE_BYTES, GuestMemory, WriteSet
+from fusion.settings.guest_memory import PAGE_BYTES, GuestMemory, WriteSet
 from fusion.units import GIB
 
 

@@ -13,7 +13,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.shaping.bulk import BulkTraffic
 from fusion.networks.shaping.packet_cost import (
     MIRROR,
@@ -26,6 +25,7 @@ from fusion.networks.shaping.packet_cost import (
 from fusion.networks.shaping.ports import ELSEWHERE, NEW, Flow, Port, PortState
 from fusion.networks.shaping.settings import MBIT, UNSHAPED, PortShaping, RateLimit
 from fusion.networks.shaping.waiting import Waits, waits_s
+from fusion.settings.vnics import VnicKind
 from tests.support.networks.flow_reference import Flow as ExactFlow
 from tests.support.networks.flow_reference import shared_exactly
 

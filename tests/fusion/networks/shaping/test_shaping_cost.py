@@ -2,27 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from enum import StrEnum
+
 import numpy as np
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.hosts.devices.cards import VnicKind
 from fusion.networks.shaping.dom0 import dom0_pace
 from fusion.networks.shaping.packet_cost import (
-    FORWARDING,
-    MIRRORING,
+    MIRROR,
     PACKET_BYTES,
     READER,
-    SEGMENTATION,
     SWITCHING,
-    TUNNEL_WITHOUT_OFFLOAD,
     CoreSpeed,
-    Datapath,
     Work,
     cores_per_bps,
     packets_per_s,
 )
+from fusion.settings.vnics import VnicKind
 
 #: Largest relative difference to a measured value.
 TOLERANCE = 0.15
@@ -33,6 +32,43 @@ SERVER = CoreSpeed()
 #: EC2 m5d.metal (Firecracker, docs/network-performance.md). Its emulation thread also does a part
 #: of the host's TCP work, which makes each byte more expensive.
 EMULATION_THREAD = CoreSpeed(packet_ns=3.25, copy_ns=0.32)
+
+#: Cutting buffers into packets: each gets its own header, and a copy of its part of the data.
+SEGMENTATION = Work(packets=1, copies=1)
+
+#: Checksum over all data. It adds up two bytes at a time, and takes as long as two copies.
+CHECKSUM = Work(copies=2)
+
+#: Tunnel over a card that knows nothing of tunnels: segmentation, and the checksums of the inner
+#: and the outer packet. A card with tunnel offload does all of that.
+TUNNEL_WITHOUT_OFFLOAD = SEGMENTATION + CHECKSUM + CHECKSUM
+
+
+class Datapath(StrEnum):
+    """Place where a software switch forwards packets."""
+
+    KERNEL = "kernel"
+    USER_SPACE = "user-space"
+    DPDK = "dpdk"  # user space, with a physical card that needs no system calls
+
+
+#: Port that a switch in user space serves by system calls: a wake-up, the call, and the packet
+#: itself. It gets packets one by one.
+_USER_PORT = Work(packets=3, copies=1)
+
+#: Forwarding between the port of a VM and the physical card.
+FORWARDING: Mapping[Datapath, Work] = {
+    Datapath.KERNEL: SWITCHING[VnicKind.VIRTIO],
+    Datapath.USER_SPACE: _USER_PORT + _USER_PORT,
+    Datapath.DPDK: _USER_PORT,
+}
+
+#: Mirrored copy without a reader. From user space the data is copied into the kernel.
+MIRRORING: Mapping[Datapath, Work] = {
+    Datapath.KERNEL: MIRROR,
+    Datapath.USER_SPACE: Work(packets=1, copies=1),
+    Datapath.DPDK: Work(packets=1, copies=1),
+}
 
 
 def gbps(work: Work, speed: CoreSpeed, packet_bytes: int = PACKET_BYTES, **traffic: float) -> float:

@@ -8,10 +8,10 @@ from hypothesis import strategies as st
 
 from fusion.policy.availability.failover_room import FailoverRoom
 from fusion.policy.availability.restarts import Waiting
-from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.policy.migration_facts import snapshot_of
 from fusion.policy.placement import FilterAndWeigh, balance
 from fusion.policy.rules import Tenancy
+from fusion.settings.balancing import Rule, RuleKind
 from tests.support.migration.migration_facts import PRODUCTION, a_host, a_vm
 
 RULES = (Rule("apart", RuleKind.APART, ("*",)), Rule("together", RuleKind.TOGETHER, ("*",)))

@@ -8,8 +8,8 @@ import numpy as np
 import pytest
 
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import Automation, BalancingSettings, Criterion
 from fusion.policy.balancing.state import Reason
+from fusion.settings.balancing import Automation, BalancingSettings, Criterion
 from tests.support.placement.balancing_optimum import fewest_moves_exactly
 from tests.support.placement.balancing_states import (
     Host,

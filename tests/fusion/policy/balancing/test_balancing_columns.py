@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import numpy as np
 
-from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.policy.balancing.columns import former_hosts, possible_hosts, with_taken
 from fusion.policy.balancing.estimates import planned_automations
-from fusion.policy.balancing.settings import Automation, BalancingSettings, PowerSettings
 from fusion.policy.balancing.standbys import confined, with_hosts_for_pairs
 from fusion.policy.balancing.state import Plan, Reason, Switch, joined
 from fusion.policy.rules import NOWHERE
+from fusion.settings.balancing import Automation, BalancingSettings, PowerSettings
+from fusion.settings.fault_tolerance import PairSettings
 from fusion.spec import ClusterSpec
 from tests.support.placement.balancing_states import GIB, Host, Scene, Vm
 from tests.support.worlds.vrm_world import vm

@@ -11,8 +11,8 @@ import pytest
 from fusion.policy.balancing.draft import Draft
 from fusion.policy.balancing.headroom import unserved
 from fusion.policy.balancing.returns import Visit, returns
-from fusion.policy.balancing.settings import BalancingSettings, Criterion, Rule, RuleKind, Strength
 from fusion.policy.balancing.state import Reason
+from fusion.settings.balancing import BalancingSettings, Criterion, Rule, RuleKind, Strength
 from tests.support.placement.balancing_states import CORE_MHZ, Host, Scene, Vm
 
 

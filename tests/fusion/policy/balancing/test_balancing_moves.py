@@ -17,7 +17,8 @@ from fusion.policy.balancing.greedy import greedy_moves
 from fusion.policy.balancing.packaged import chosen
 from fusion.policy.balancing.relief import relieve
 from fusion.policy.balancing.search import distance_cost, fewest_moves
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import ClusterState, Reason
+from fusion.settings.balancing import (
     Across,
     Automation,
     BalancingSettings,
@@ -27,7 +28,6 @@ from fusion.policy.balancing.settings import (
     Strength,
     VmException,
 )
-from fusion.policy.balancing.state import ClusterState, Reason
 from tests.support.placement.balancing_states import GIB, Host, Scene, Vm
 
 #: New hosts by the rows of VMs.

@@ -18,9 +18,9 @@ from fusion.policy.balancing.overload import (
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.policies import HostLoads, VmLoads
 from fusion.policy.balancing.selection import MaximumCorrelation, MinimumMigrationTime, Random
-from fusion.policy.balancing.settings import Automation, BalancingSettings
 from fusion.policy.balancing.state import ClusterState, Reason
 from fusion.policy.placement import POLICIES, Decision
+from fusion.settings.balancing import Automation, BalancingSettings
 from fusion.spec import Placement
 from tests.support.placement.balancing_states import Host, Scene, Vm, applied, loads
 

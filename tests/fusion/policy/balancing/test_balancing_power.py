@@ -11,14 +11,14 @@ import pytest
 
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.power import expected_mhz
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import ClusterState, Reason, WaitingVm
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     PowerSettings,
     Rule,
     RuleKind,
 )
-from fusion.policy.balancing.state import ClusterState, Reason, WaitingVm
 from tests.support.placement.balancing_day import Day, run_day
 from tests.support.placement.balancing_states import CORE_MHZ, GIB, Host, Scene, Vm, applied, loads
 

@@ -13,7 +13,8 @@ from fusion.policy.balancing import balance
 from fusion.policy.balancing.draft import Draft
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.returns import COMPELLING
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import ClusterState, Move, Plan, Reason, WaitingVm
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     Criterion,
@@ -22,7 +23,6 @@ from fusion.policy.balancing.settings import (
     RuleKind,
     Strength,
 )
-from fusion.policy.balancing.state import ClusterState, Move, Plan, Reason, WaitingVm
 from tests.support.placement.balancing_states import GIB, Host, Scene, Vm, applied
 
 STATES = ["open", "open", "open", "closed", "standby", "off"]

@@ -9,7 +9,7 @@ import pytest
 
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.result import PlanResult, result_of
-from fusion.policy.balancing.settings import Automation, BalancingSettings
+from fusion.settings.balancing import Automation, BalancingSettings
 from tests.support.placement.balancing_states import Host, Scene, Vm
 
 FIXED = [Vm(0, 4.0, movable=False) for _ in range(3)]  # 75 % of the first of two hosts

@@ -8,14 +8,14 @@ import numpy as np
 import pytest
 
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import Reason, WaitingVm
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     Rule,
     RuleKind,
     VmException,
 )
-from fusion.policy.balancing.state import Reason, WaitingVm
 from tests.support.placement.balancing_states import GIB, Host, Scene, Vm
 
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pytest
 
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import ClusterState, Reason
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     Rule,
@@ -13,7 +14,6 @@ from fusion.policy.balancing.settings import (
     Strength,
     VmException,
 )
-from fusion.policy.balancing.state import ClusterState, Reason
 from tests.support.placement.balancing_states import Host, Scene, Vm, applied, distance
 
 APART = Rule("spread", RuleKind.APART, ("db-*",))

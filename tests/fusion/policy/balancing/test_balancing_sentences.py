@@ -7,8 +7,8 @@ import pytest
 from fusion.policy.balancing.loads import loads_of
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.sentences import why_moved, why_switched
-from fusion.policy.balancing.settings import Automation, PowerSettings
 from fusion.policy.balancing.state import WaitingVm
+from fusion.settings.balancing import Automation, PowerSettings
 from tests.support.placement.balancing_states import GIB, Host, Scene, Vm
 
 IDLE = {"power": PowerSettings(Automation.AUTOMATIC), "spares": 1}

@@ -10,14 +10,14 @@ import pytest
 
 from fusion.policy.balancing.agents import PlanningAgent
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import ClusterState, Plan, Reason, Switch, WaitingVm, joined
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     PowerSettings,
     Rule,
     RuleKind,
 )
-from fusion.policy.balancing.state import ClusterState, Plan, Reason, Switch, WaitingVm, joined
 from tests.support.placement.balancing_states import GIB, Host, Scene, Vm
 
 OFF = {"balancing": BalancingSettings()}

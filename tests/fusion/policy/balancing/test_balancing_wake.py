@@ -7,7 +7,8 @@ from dataclasses import replace
 import pytest
 
 from fusion.policy.balancing.planner import plan
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import ClusterState, Reason
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     PowerSettings,
@@ -15,7 +16,6 @@ from fusion.policy.balancing.settings import (
     RuleKind,
     Strength,
 )
-from fusion.policy.balancing.state import ClusterState, Reason
 from tests.support.placement.balancing_states import Host, Scene, Vm, applied
 
 ON = {"power": PowerSettings(Automation.AUTOMATIC)}

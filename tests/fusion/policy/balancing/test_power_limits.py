@@ -13,13 +13,13 @@ from fusion.policy.balancing.draft import Draft
 from fusion.policy.balancing.packaged import chosen
 from fusion.policy.balancing.power import expected_mhz, switch_off, switch_on
 from fusion.policy.balancing.power_thresholds import lacks_hosts
-from fusion.policy.balancing.settings import (
+from fusion.policy.balancing.state import Reason, Switch
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     PowerSettings,
     VmException,
 )
-from fusion.policy.balancing.state import Reason, Switch
 from tests.support.placement.balancing_states import CORE_MHZ, Host, Scene, Vm
 
 

@@ -12,7 +12,7 @@ from fusion.policy.balancing.draft import Draft
 from fusion.policy.balancing.packaged import chosen
 from fusion.policy.balancing.planner import plan
 from fusion.policy.balancing.repair import breaks_must_rule, repair
-from fusion.policy.balancing.settings import (
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     Rule,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from fusion.policy.balancing.settings import Automation, levels_of
 from fusion.policy.balancing.switched_off import drs_off_phrase
+from fusion.settings.balancing import Automation, levels_of
 
 ALWAYS, NEVER, NIGHTS = levels_of(5, []), levels_of(0, []), levels_of(5, [("8-18", 0)])
 

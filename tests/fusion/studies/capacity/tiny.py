@@ -9,11 +9,11 @@ from itertools import product
 import numpy as np
 from hypothesis import strategies as st
 
-from fusion.policy.balancing.settings import Across, Rule, RuleKind, Strength
 from fusion.policy.launch import empty
 from fusion.policy.placement import PlacementRequest, possible
 from fusion.policy.rules import RuleIndex
 from fusion.policy.snapshot import HostsSnapshot
+from fusion.settings.balancing import Across, Rule, RuleKind, Strength
 from fusion.spec import ClusterSpec
 from fusion.studies.capacity.table import Vm
 from tests.fusion.studies.estates import GIB, host

@@ -1,5 +1,6 @@
 # A heartbeat and the response to a renewal race, so some exact runs raise a brief alarm too.
 file:
+  platform: none
   seed: 434
   clusters:
   - name: main

@@ -1,5 +1,6 @@
 # The new silence of an array that had booted and answered counted as that boot.
 file:
+  platform: none
   seed: 998
   datacenter: paris
   hosts:

@@ -1,5 +1,6 @@
 # An autostart was promised the room that HA's restarts took first.
 file:
+  platform: none
   seed: 709
   datacenter: paris
   clusters:

@@ -1,5 +1,6 @@
 # Power management raised a TypeError in a cluster with exceptions and without running VMs.
 file:
+  platform: none
   clusters:
     - name: main
       drs: {interval: 15s, exceptions: [{vms: db-1, automation: "off"}]}

@@ -1,5 +1,6 @@
 # A restarted VRM fetched the black box of a host that had been removed, and crashed.
 file:
+  platform: none
   seed: 276
   datacenter: paris
   clusters:

@@ -1,5 +1,6 @@
 # The boot of a VM that is not in the file was always about to end.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms: [{name: db-1, vcpus: 1, memory: 2GiB, boot: 25s, initial_host: h1, volumes: [{size: 1GiB, datastore: tank}]}]
   clusters: [{name: default, placement: pack}]

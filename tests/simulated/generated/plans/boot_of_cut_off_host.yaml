@@ -1,5 +1,6 @@
 # A status promised an autostart on a booting host that a partition kept from registering.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB, boot: 20s}]
   vms: [{name: web-1, vcpus: 1, memory: 2GiB, boot: 2s, initial_host: h3, ha: false, autostart: true}]
 script:

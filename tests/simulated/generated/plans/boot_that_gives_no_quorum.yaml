@@ -1,5 +1,6 @@
 # A return was promised after the boot of a host, although the only other host with power had hung.
 file:
+  platform: none
   clusters: [{name: main, quorum: {watchdog: 9s, arbiter: true}}]
   hosts: [{name: "h{}", count: 3, cluster: main, cores: 8, memory: 32GiB, boot: 10s}]
   vms:

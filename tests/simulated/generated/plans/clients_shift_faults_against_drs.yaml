@@ -1,5 +1,6 @@
 # The run with clients began 2 s later, so its host crashed after DRS had emptied it.
 file:
+  platform: none
   seed: 350
   datacenter: paris
   clusters:

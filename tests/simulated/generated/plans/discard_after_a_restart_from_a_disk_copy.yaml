@@ -1,6 +1,7 @@
 # Replication back to a site failed for ever, since the common snapshot was lost in a restart from
 # a copy of local disks.
 file:
+  platform: none
   datacenter: paris
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   storage:

@@ -1,5 +1,6 @@
 # In the copy for a forecast, DRS moved a VM to the host before its crash.
 file:
+  platform: none
   seed: 155
   clusters:
   - name: main

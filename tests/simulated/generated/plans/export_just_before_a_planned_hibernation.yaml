@@ -1,5 +1,6 @@
 # The oracle expected a VM to run whose hibernation was due during the launch of the export.
 file:
+  platform: none
   seed: 146
   clusters:
   - {name: main}

@@ -1,5 +1,6 @@
 # The rest of a volume whose creation had failed was deleted, and an invariant missed that volume.
 file:
+  platform: none
   datacenter: paris
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms: [{name: web-1, vcpus: 1, memory: 2GiB}]

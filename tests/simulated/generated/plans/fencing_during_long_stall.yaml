@@ -1,5 +1,6 @@
 # Fencing that waited for a stalled pool was put down to the lease, as a new wait in each second.
 file:
+  platform: none
   seed: 876
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB, boot: 20s}]
   vms:

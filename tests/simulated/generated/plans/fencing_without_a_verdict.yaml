@@ -1,5 +1,6 @@
 # A VRM that was cut off reached no verdict on a host, and all that time counted as fencing.
 file:
+  platform: none
   vrm: {standby: true}
   hosts: [{name: "h{}", count: 4, cores: 8, memory: 32GiB}]
   storage:

@@ -1,4 +1,5 @@
 file:
+  platform: none
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms:
     - {name: db-1, vcpus: 1, memory: 2GiB, boot: 25s, initial_host: h1}

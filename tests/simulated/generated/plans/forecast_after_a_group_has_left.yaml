@@ -1,5 +1,6 @@
 # A forecast waited in vain for the copy of a group whose VMs had left for good.
 file:
+  platform: none
   datacenter: paris
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms: [{name: "db-{}", count: 2, vcpus: 1, memory: 2GiB, boot: 2s}]

@@ -1,5 +1,6 @@
 # The forecast ended between a restart and its first answer, so the service seemed to stay down.
 file:
+  platform: none
   seed: 347
   datacenter: paris
   clusters:

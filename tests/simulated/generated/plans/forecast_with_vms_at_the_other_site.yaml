@@ -1,5 +1,6 @@
 # A forecast called a service down, without a note, whose VM ran at the other site.
 file:
+  platform: none
   datacenter: paris
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms: [{name: db-1, vcpus: 1, memory: 2GiB, boot: 2s, initial_host: h1}]

@@ -1,5 +1,6 @@
 # The alarm about a frozen VM stayed for ever if its host died, and nothing restarted the VM.
 file:
+  platform: none
   clusters: [{name: main, ha: false}]
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}

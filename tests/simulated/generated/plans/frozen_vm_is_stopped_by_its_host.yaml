@@ -1,5 +1,6 @@
 # The alarm about a frozen VM stayed for ever if its isolated host stopped the VM.
 file:
+  platform: none
   clusters: [{name: main, isolation_response: stop}]
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}

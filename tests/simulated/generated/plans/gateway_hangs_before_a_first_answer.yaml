@@ -1,5 +1,6 @@
 # The gateway hung before the end of the launch had reached it, so that its hang did not count.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms: [{name: db-1, vcpus: 1, memory: 2GiB}, {name: db-2, vcpus: 1, memory: 2GiB, start: false}]
   services: [{name: shop, needs: [{at_least: 2, of: db-*}]}]

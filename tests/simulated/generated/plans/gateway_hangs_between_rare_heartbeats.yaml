@@ -1,5 +1,6 @@
 # Whole heartbeat intervals counted as unmeasured, and the console did not ask again for ten of them.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms: [{name: web-1, vcpus: 1, memory: 4GiB, ha: false, initial_host: h1}]
   services: [{name: shop, needs: [{any: web-*}]}]

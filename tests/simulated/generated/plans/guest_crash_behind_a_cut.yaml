@@ -1,5 +1,6 @@
 # A guest crashed on a host that was cut off, and its failover counted from the late report.
 file:
+  platform: none
   seed: 547
   clusters: [{name: main}]
   hosts:

@@ -1,5 +1,6 @@
 # rto_s began with the report that lacked the VM, although its host had halted it long before.
 file:
+  platform: none
   clusters: [{name: main, isolation_response: stop}]
   storage: {renewal: 10s}
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]

@@ -1,5 +1,6 @@
 # Each pause for a copy restarted the detection of a hang, so the guest hung for ever.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms: [{name: db-1, vcpus: 1, memory: 2GiB, boot: 2s}]
   second_site: {name: lyon}

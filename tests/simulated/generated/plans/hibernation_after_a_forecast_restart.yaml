@@ -1,5 +1,6 @@
 # A scheduled hibernation follows the restart, and lasts longer than the forecast outage.
 file:
+  platform: none
   seed: 874
   datacenter: paris
   clusters:

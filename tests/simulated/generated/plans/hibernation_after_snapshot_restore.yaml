@@ -1,5 +1,6 @@
 # An invariant missed entries in an image that a return to a snapshot had rolled back.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms: [{name: cache-1, vcpus: 1, memory: 2GiB, boot: 10s, shutdown: 2s}]
   services: [{name: shop, needs: [{any: cache-1}]}]

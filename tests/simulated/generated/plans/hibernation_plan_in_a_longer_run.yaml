@@ -1,5 +1,6 @@
 # The oracle blamed a lasting fault for a VM that its hibernation plan stopped later.
 file:
+  platform: none
   starts_at: 2026-03-02 19:59
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms:

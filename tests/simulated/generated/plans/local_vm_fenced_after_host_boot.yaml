@@ -1,5 +1,6 @@
 # The promise for a VM with local disks left out the lease that outlasts the boot of its host.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB, boot: 20s}]
   vms:
   - {name: cache-1, vcpus: 1, memory: 2GiB, boot: 10s, initial_host: h3, volumes: [{size: 1GiB, datastore: ssd}]}

@@ -1,5 +1,6 @@
 # A host without the quorum renews the leases on its local disks until its watchdog resets it.
 file:
+  platform: none
   clusters: [{name: main, quorum: {watchdog: 45s}}]
   hosts: [{name: "h{}", cluster: main, count: 3, cores: 8, memory: 32GiB, boot: 30s}]
   vms:

@@ -1,5 +1,6 @@
 # The VRM sent a cancellation twice. The second one was refused, so the task counted as failed.
 file:
+  platform: none
   vrm: {standby: true}
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms: [{name: db-1, vcpus: 1, memory: 2GiB, boot: 2s, initial_host: h1}]

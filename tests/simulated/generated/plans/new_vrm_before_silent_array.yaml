@@ -1,5 +1,6 @@
 # A VRM that had just taken over promised a restart before it had heard from the VM's array.
 file:
+  platform: none
   seed: 480
   clusters: [{name: main, storage_fault: restart}]
   hosts: [{name: "h{}", count: 2, cluster: main, cores: 8, memory: 32GiB, boot: 5s}]

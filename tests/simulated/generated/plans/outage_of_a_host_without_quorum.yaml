@@ -1,5 +1,6 @@
 # The outage began with the last heartbeat, although the guest ran until the watchdog's reset.
 file:
+  platform: none
   seed: 718
   clusters:
   - name: main

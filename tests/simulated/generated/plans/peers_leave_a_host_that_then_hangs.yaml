@@ -1,5 +1,6 @@
 # A sender and its receiver leave one host at the same instant, and then that host hangs.
 file:
+  platform: none
   seed: 130
   datacenter: paris
   clusters:

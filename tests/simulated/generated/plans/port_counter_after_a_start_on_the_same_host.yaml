@@ -1,5 +1,6 @@
 # A new port showed the bytes of the former one until a rate changed, so they were counted twice.
 file:
+  platform: none
   seed: 228
   clusters:
   - {name: main}

@@ -1,5 +1,6 @@
 # The truth missed a port that was open for less than a heartbeat, and the answer in that time.
 file:
+  platform: none
   seed: 387
   datacenter: paris
   clusters: [{name: main}]

@@ -1,5 +1,6 @@
 # Power management kept planning moves that the cluster's vcpus_per_core refused.
 file:
+  platform: none
   clusters:
   - name: main
     limits: {vcpus_per_core: 1}

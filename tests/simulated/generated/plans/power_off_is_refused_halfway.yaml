@@ -1,5 +1,6 @@
 # A power-off that failed after some shutdowns didn't say that these guests stay off.
 file:
+  platform: none
   clusters: [{name: main, shutdown_policy: conditional}]
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms:

@@ -1,5 +1,6 @@
 # The quiet-time audit missed the healing of a power cut, which ends only when its hosts are back.
 file:
+  platform: none
   seed: 846
   datacenter: paris
   clusters:

@@ -1,6 +1,7 @@
 # A record differed from its run: a query removed the ports of a VM whose creation had failed, and
 # the standby VRM got that write.
 file:
+  platform: none
   clusters: [{name: main}]
   storage: {arrays: [{name: san-1, datastores: [{name: fast, capacity: 1TiB}]}]}
   hosts: [{name: h1, cores: 8, memory: 32GiB}]

@@ -1,6 +1,7 @@
 # A record differed from its run: a query removed the dynamic port of a stopped VM, and the standby
 # VRM got that write.
 file:
+  platform: none
   clusters: [{name: main}]
   hosts: [{name: h1, cores: 8, memory: 32GiB}]
   vms: [{name: web-1, vcpus: 2, memory: 4GiB, nics: [{port_group: lan}]}]

@@ -1,5 +1,6 @@
 # A report that had waited for the VRM counted as a later sign of life, and shortened rto_s.
 file:
+  platform: none
   seed: 615
   clusters:
   - {name: main}

@@ -1,5 +1,6 @@
 # A cut link released a request after its sender's host was reset, and an invariant refused it.
 file:
+  platform: none
   seed: 67
   datacenter: paris
   clusters:

@@ -1,5 +1,6 @@
 # The receiver's host learnt of the sender before its dynamic port was made, and ignored the port later.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   networks:
     subnets: [{name: lan, vlan: 10, network: 10.0.10.0/24}]

@@ -1,5 +1,6 @@
 # A restart that waited for another late host was put down to detecting the failure of its own.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

@@ -1,5 +1,6 @@
 # With all other hosts on standby, a return was promised without the boot of a host.
 file:
+  platform: none
   clusters:
   - name: main
     drs: {interval: 15s}

@@ -1,5 +1,6 @@
 # A resume warned that a service wasn't responding, although its VM had just booted.
 file:
+  platform: none
   seed: 860
   clusters:
   - name: main

@@ -1,6 +1,7 @@
 # The estimate of room placed the VRM's VMs on any host, although only their own hosts could start
 # them.
 file:
+  platform: none
   seed: 709
   datacenter: paris
   clusters:

@@ -1,5 +1,6 @@
 # While the hosts and the array were booting, a VM without room was promised a return.
 file:
+  platform: none
   datacenter: paris
   clusters: [{name: main, placement: pack}]
   hosts: [{name: "h{}", count: 2, cluster: main, cores: 8, memory: 14GiB, boot: 45s}]

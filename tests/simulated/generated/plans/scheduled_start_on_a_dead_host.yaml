@@ -1,5 +1,6 @@
 # The alarm of a scheduled VM that won't be restarted stayed after its start had been repeated.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms:
   - {name: web-1, vcpus: 1, memory: 2GiB, boot: 2s}

@@ -1,6 +1,7 @@
 # A service stayed down for ever, since its only sender had moved to the second site before it got
 # a response.
 file:
+  platform: none
   datacenter: paris
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms:

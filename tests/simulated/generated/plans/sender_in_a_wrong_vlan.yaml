@@ -1,6 +1,7 @@
 # The oracles knew no outage from a sender's port, nor a takeover that ends while the report
 # awaits open requests.
 file:
+  platform: none
   seed: 213
   clusters:
   - {name: main, restarts_per_host: 1}

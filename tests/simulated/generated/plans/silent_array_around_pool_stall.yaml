@@ -1,5 +1,6 @@
 # A guest that still waited for a silent array had all its downtime put down to a short pool stall.
 file:
+  platform: none
   seed: 172
   datacenter: paris
   clusters:

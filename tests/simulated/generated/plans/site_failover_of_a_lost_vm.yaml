@@ -1,5 +1,6 @@
 # The alarms of a lost VM stayed at its first site, although it ran at the second one.
 file:
+  platform: none
   seed: 809
   clusters: [{name: main}]
   hosts: [{name: h1, cores: 8, memory: 32GiB}]

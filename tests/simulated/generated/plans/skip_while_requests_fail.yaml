@@ -1,5 +1,6 @@
 # Requests of a sender that clients could not reach either counted as answered in skipped time.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   networks:
     switches: [{name: production, vlans: 1-4094}]

@@ -1,5 +1,6 @@
 # The alarm about a frozen primary stayed after its standby had taken over.
 file:
+  platform: none
   seed: 530
   clusters:
   - {name: main, placement: pack}

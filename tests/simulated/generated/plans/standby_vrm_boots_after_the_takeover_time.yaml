@@ -1,5 +1,6 @@
 # A long wait for any VM of the VRM counted as a takeover once the standby had booted.
 file:
+  platform: none
   seed: 266
   datacenter: paris
   clusters:

@@ -1,5 +1,6 @@
 # A forecast took a start that could only fail for a VM that its host would bring back.
 file:
+  platform: none
   heartbeat: {misses: 10}
   hosts: [{name: h1, cores: 8, memory: 64GiB, boot: 5s}, {name: h2, cores: 8, memory: 8GiB}]
   vms:

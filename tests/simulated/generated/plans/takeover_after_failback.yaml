@@ -1,5 +1,6 @@
 # After a failback during another outage, a takeover was dated from the failover, and so overdue.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 3, cores: 8, memory: 32GiB}]
   vms:
   - {name: web-1, vcpus: 1, memory: 2GiB, boot: 2s, shutdown: 2s, initial_host: h1}

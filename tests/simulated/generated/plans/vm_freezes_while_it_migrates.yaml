@@ -1,5 +1,6 @@
 # A VM that its host froze counted as running for as long as the VRM waited for its migration.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

@@ -1,6 +1,7 @@
 # The oracle didn't expect the alarm of a VM whose volume an operator has moved off its replicated
 # datastore.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   storage:
     arrays: [{name: san-1, datastores: [{name: ds-2, capacity: 1TiB}]}]

@@ -1,6 +1,7 @@
 # The oracle expected HA to restart a VM that the VRM needs in order to boot. Only an operator can
 # end that wait.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vrm: {vms: [vrm-1]}
   vms:

@@ -1,5 +1,6 @@
 # The oracle expected a VRM pair to respond soon after a node fault, however long its lease is.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms: [{name: web-1, vcpus: 1, memory: 2GiB}]
   vrm: {standby: true}

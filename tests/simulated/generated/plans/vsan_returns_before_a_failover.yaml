@@ -1,6 +1,7 @@
 # The oracle didn't expect rto_s to count a storage wait on a vSAN, after which HA would restart
 # the VM.
 file:
+  platform: none
   seed: 561
   clusters:
   - {name: main}

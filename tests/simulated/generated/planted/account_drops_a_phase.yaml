@@ -1,5 +1,6 @@
 # Oracle accounts.sum: the phases of an account add up to its downtime.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 8GiB}

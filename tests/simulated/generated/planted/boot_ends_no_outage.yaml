@@ -1,5 +1,6 @@
 # Oracle report.rto.most: rto_s has no time in which the guest worked.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

@@ -1,5 +1,6 @@
 # Oracle report.downtime.least: the downtime of a VM covers each silence while it is wanted.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   vms:

@@ -1,5 +1,6 @@
 # Oracle split.links: a host loses a pair or a pool exactly while it is cut off from what serves it.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

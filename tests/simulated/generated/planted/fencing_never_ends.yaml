@@ -1,5 +1,6 @@
 # Oracle accounts.timers: no timed phase outlasts its key by more than the polling.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 8GiB}

@@ -1,5 +1,6 @@
 # Oracle forecast.present: the copy of a forecast has the waits of the datacenter.
 file:
+  platform: none
   hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
   vms: [{name: "db-{}", count: 2, vcpus: 1, memory: 2GiB, boot: 40s, initial_host: [h1, h2]}]
   clients: [{vms: "db-*"}]

@@ -1,5 +1,6 @@
 # Oracle report.longer: a condition that passed does not fail in a longer run.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

@@ -1,5 +1,6 @@
 # Oracle launch: after a launch, services whose guests work are up, and silent ones have a warning.
 file:
+  platform: none
   seed: 296
   clusters:
   - {name: main}

@@ -1,5 +1,6 @@
 # Oracle lost.least: lost and unmeasured time cover each real outage.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

@@ -1,5 +1,6 @@
 # Oracle lost.most: no time is lost without a cause.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

@@ -1,5 +1,6 @@
 # Oracle run: no invariant is violated, and no role or view raises an exception.
 file:
+  platform: none
   seed: 212
   clusters:
   - {name: main}

@@ -1,5 +1,6 @@
 # Oracle watchers.outages: the same VMs go down, for as long, with and without clients.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   vms:

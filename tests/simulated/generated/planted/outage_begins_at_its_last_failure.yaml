@@ -1,5 +1,6 @@
 # Oracle report.rto.least: rto_s covers each restart, from the first failure of its guest.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

@@ -1,5 +1,6 @@
 # Oracle split.writes: a host cut off from an active node or a pool gets no write acknowledged.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   - {name: h2, cores: 8, memory: 32GiB}

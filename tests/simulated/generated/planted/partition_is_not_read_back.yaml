@@ -1,5 +1,6 @@
 # Oracle read-back: all that was written is read back unchanged.
 file:
+  platform: none
   seed: 259
   clusters:
   - {name: main}

@@ -1,5 +1,6 @@
 # Oracle report.leaders: report and status have the same leaders.
 file:
+  platform: none
   seed: 339
   clusters:
   - {name: main}

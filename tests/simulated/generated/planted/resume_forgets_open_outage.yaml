@@ -1,5 +1,6 @@
 # Oracle resume.figures: no figure falls in a resume.
 file:
+  platform: none
   seed: 840
   clusters:
   - {name: main}

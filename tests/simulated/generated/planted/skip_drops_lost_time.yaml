@@ -1,5 +1,6 @@
 # Oracle unmeasured.most: no time is unmeasured without a cause.
 file:
+  platform: none
   seed: 212
   clusters:
   - {name: main}

@@ -1,5 +1,6 @@
 # Oracle shortcuts.figures: it has its counts and events, and its times within one interval.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB, scheduler: true}
   vms:

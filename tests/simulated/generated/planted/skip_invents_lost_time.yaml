@@ -1,5 +1,6 @@
 # Oracle lost.most: no time is lost without a cause.
 file:
+  platform: none
   seed: 212
   clusters:
   - {name: main}

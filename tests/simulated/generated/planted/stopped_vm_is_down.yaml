@@ -1,5 +1,6 @@
 # Oracle report.fates.down: exactly the wanted VMs that are silent at the end are still down.
 file:
+  platform: none
   hosts:
   - {name: h1, cores: 8, memory: 32GiB}
   vms:

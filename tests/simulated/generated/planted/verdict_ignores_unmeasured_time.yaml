@@ -1,5 +1,6 @@
 # Oracle report.verdict: an experiment passes only if that is true, and all faults took effect.
 file:
+  platform: none
   seed: 735
   clusters:
   - {name: main}

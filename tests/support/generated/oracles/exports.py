@@ -8,7 +8,7 @@ from cluster.files.datacenter.resolved import resolved_text
 from cluster.simulated.invariants.settling import settling_s
 from cluster.tools.fault_forecast.launchable import launchable
 from cluster.tools.fault_forecast.running import present_with
-from fusion.policy.hibernation_plan import next_turn
+from fusion.settings.hibernation import next_turn
 from tests.support.generated.library_run import LibraryRun, simulate
 
 

@@ -10,7 +10,7 @@ from cluster import Datacenter
 from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import ENDED
 from cluster.simulated.invariants.storage.pools import unserved_vms
-from fusion.availability.services.spec import groups_of
+from fusion.settings.services import groups_of
 from fusion.storage.pool_spec import Condition
 from fusion.vms.states import vm_id
 from tests.support.generated.bounds import ServiceBounds
@@ -112,7 +112,8 @@ def _is_right(vm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
 
 def _is_left(vm: str, plan: Plan) -> bool:
     written = next((it for it in plan.file["vms"] if it["name"] == vm), {})
-    return written.get("on_guest_fault", "leave" if "platform" in plan.file else "") == "leave"
+    usual = "restart" if plan.file.get("platform") == "none" else "leave"
+    return written.get("on_guest_fault", usual) == "leave"
 
 
 def _is_held(vm: str, dc: Datacenter, truth: Truth) -> bool:

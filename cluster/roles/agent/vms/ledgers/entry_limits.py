@@ -7,8 +7,8 @@ from collections.abc import Sequence
 
 from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
 from cluster.runtime.clock import Clock
+from fusion.settings.disk_loads import NO_QOS
 from fusion.storage.entry_limits import EntryPace, Written, cost_s
-from fusion.storage.load_spec import NO_QOS
 from fusion.vms.guest.ledger import LedgerBlock
 
 #: Host, number of the VM, and index of the volume.

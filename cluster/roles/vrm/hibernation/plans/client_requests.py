@@ -7,7 +7,7 @@ from cluster.roles.vrm.hibernation.orders import Hibernation
 from cluster.roles.vrm.inventory.image_orders import WAKE, OrderCause, image_task
 from cluster.roles.vrm.inventory.records import Vm
 from fusion.errors import Refused
-from fusion.policy.hibernation_plan import WakeOnRequest
+from fusion.settings.hibernation import WakeOnRequest
 from fusion.vms.states import VmState
 
 #: Heartbeats after which a request may wake a VM again that has just failed to wake.

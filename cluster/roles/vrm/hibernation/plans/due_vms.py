@@ -10,7 +10,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.image_orders import OrderCause
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.tasks import Task
-from fusion.policy.hibernation_plan import WINDOW_S, Turn
+from fusion.settings.hibernation import WINDOW_S, Turn
 
 
 @dataclass(slots=True, eq=False)

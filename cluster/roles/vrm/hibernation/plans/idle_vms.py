@@ -13,7 +13,7 @@ from cluster.roles.vrm.vms.sharing_check import is_member
 from cluster.rpc.enumerations import VM_STATES
 from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.arrays import Bools, Floats, Ints, grown, some
-from fusion.policy.hibernation_plan import HibernationPlan
+from fusion.settings.hibernation import HibernationPlan
 from fusion.vms.states import VmState
 
 #: Samples of the load within the shortest idle time, and the longest time between two.

@@ -8,7 +8,7 @@ from datetime import datetime
 
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Vm
-from fusion.policy.hibernation_plan import NO_PLAN, HibernationPlan, Turn, next_turn
+from fusion.settings.hibernation import NO_PLAN, HibernationPlan, Turn, next_turn
 from fusion.vms.states import VmState
 
 

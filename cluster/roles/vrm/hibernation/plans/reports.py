@@ -10,7 +10,7 @@ from cluster.roles.vrm.hibernation.plans.due_vms import DueVm
 from cluster.roles.vrm.inventory.image_orders import OrderCause
 from cluster.roles.vrm.tasks.events import Events, Severity
 from fusion.base.calendar import date_of
-from fusion.policy.hibernation_plan import Turn
+from fusion.settings.hibernation import Turn
 
 #: Kind of these events. A warning reports VMs that wait, and info the end.
 KIND = "vm.hibernation-plan"

@@ -19,7 +19,7 @@ from cluster.roles.vrm.inventory.image_orders import OrderCause
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.runtime.quiet import Skip, SkipConditions
-from fusion.policy.hibernation_plan import NO_PLAN, HibernationPlan, Turn, missed_turn, next_turn
+from fusion.settings.hibernation import NO_PLAN, HibernationPlan, Turn, missed_turn, next_turn
 
 #: Heartbeats that a host needs at most from the start of its agent until it takes VMs.
 REGISTERS = 10

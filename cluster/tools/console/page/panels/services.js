@@ -5,7 +5,7 @@
  * @import { Page } from "../types.js"
  */
 import { groupInWords, number } from "../format.js";
-import { againstObjective, downAt, downtimes, totalsOf } from "../health.js";
+import { againstObjective, totalsOf } from "../health.js";
 import { exact } from "../outages.js";
 import { isOver } from "../past.js";
 import { WAITS } from "../run.js";
@@ -20,16 +20,9 @@ const ORDER = Object.keys(SIGNS);
 
 /** States of all services at `time`, the worst first. @param {Run} run @param {number} time @returns {Service[]} */
 export function servicesAt(run, time) {
-  const down = downtimes(run);
   /** @type {Service[]} */
   const measured = (run.about.services ?? []).filter((/** @type {Service} */ { began, ended }) => began <= time + .05 && !isOver(ended, time + .05));
-  return measured.map((row) => {
-    if (row.lost != null) return row;
-    // In records of version 0.2, only downtimes have the exact instants.
-    const now = downAt(down.get(row.name), time), agrees = row.state.endsWith("down");
-    if (now) return { ...row, state: now.share ? "partly down" : "down", since: agrees ? Math.min(row.since, now.began) : now.began, reason: now.reason, silent: agrees ? row.silent : [] };
-    return agrees ? { ...row, state: "up", reason: "", silent: [] } : row;
-  }).sort((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
+  return measured.sort((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
 }
 
 /** Whether all users have answers. @param {Service} service */
@@ -40,13 +33,13 @@ export function Services(page) {
   const { run, time, state, go } = page;
   const all = servicesAt(run, time), others = all.filter((each) => each.state !== "up"), whole = state.services === "all", totals = totalsOf(run),
     hasTotals = (/** @type {string} */ name) => totals(name, time).lost + totals(name, time).unmeasured > 0,
-    shown = whole || all.length === 1 ? all : [...new Set([...others, ...all.filter((each) => hasTotals(each.name)), ...all.filter((each) => each.leaders?.length)])].slice(0, SHOWN), down = all.filter((each) => !answers(each) && each.state !== "unknown"), rest = all.length - shown.length;
+    shown = whole || all.length === 1 ? all : [...new Set([...others, ...all.filter((each) => hasTotals(each.name)), ...all.filter((each) => each.leaders.length)])].slice(0, SHOWN), down = all.filter((each) => !answers(each) && each.state !== "unknown"), rest = all.length - shown.length;
   if (!all.length) return null;
   const title = all.length === 1 ? "Service" : down.length
     ? `${number(down.length)} of ${number(all.length)} services ${down.length === 1 ? "is" : "are"} down`
     : others.length ? `${number(all.length)} services` : `${all.length === 2 ? "Both" : `All ${number(all.length)}`} services are up`;
   return h("section", h("h2", title),
-    h("div.list", shown.map(({ name, state, since, reason, silent: recorded, cut_off: cutOff = [], leaders = [] }) => {
+    h("div.list", shown.map(({ name, state, since, reason, silent: recorded, cut_off: cutOff, leaders }) => {
       const silent = withPresentHosts(page, recorded), [[vm = leaders[0]?.[1] ?? "", host = ""] = []] = silent;
       return h("button.item", { key: name, title: name, onclick: () => vm && go({ vm, host: host || null }) },
         h("b", h("i.sign", { class: SIGNS[state] }), ` ${name}`), h("span.push", { class: down.some((each) => each.name === name) && "bad" }, state === "up" ? "up" : `${state} for ${exact(Math.max(0, time - since))}`),

@@ -23,6 +23,6 @@ def test_the_same_facts_apply_to_other_vms_without_an_edit(files: Files) -> None
         assert run(["import", str(export), "estate.yaml", "--force", "--table", "racks.csv"]) == 0
         datacenter = load("mine.yaml")
         boots_s = {vm.spec.name: vm.spec.boot_s for vm in datacenter.vms}
-        assert boots_s == {name: 180 if name.startswith("db-") else 10 for name in vms}
+        assert boots_s == {name: 180 if name.startswith("db-") else 60 for name in vms}
         assert [host.rack for host in datacenter.hosts] == ["R1", "R1", "R7"]
         assert [sorted(service.vms) for service in datacenter.services] == [["db-01", "db-02"]]

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from cluster.files.datacenter import load
+from fusion.settings.unknowns import UnknownKind
 from fusion.units import GIB
-from fusion.unknowns.spec import UnknownKind
 from fusion.vms.guest.expected import expected_mhz
 from tests.cluster.files.datacenter.designs.estates import (
     ALL,

@@ -123,8 +123,8 @@ def test_local_datastores_that_are_too_small_say_by_how_much(files: Files) -> No
 @pytest.mark.parametrize(
     ("host", "short"),
     [
-        ({"memory": "12GiB"}, []),
-        ({"memory": "11GiB"}, ["short of memory by 3 GiB"]),
+        ({"memory": "11GiB"}, []),
+        ({"memory": "10GiB"}, ["short of memory by 1.2 GiB"]),
         ({"cores": 2, "mhz": 400}, []),
         ({"cores": 2, "mhz": 350}, ["short of CPU by 300 MHz"]),
     ],

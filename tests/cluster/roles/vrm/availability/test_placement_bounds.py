@@ -10,7 +10,7 @@ import pytest
 
 from cluster.rpc import convert
 from cluster.rpc.v1 import vrm_pb2
-from fusion.hosts.devices.cards import VnicKind
+from fusion.settings.vnics import VnicKind
 from fusion.spec import ClusterSpec, HostSpec, Vnic
 from tests.support.worlds.virtual_time import in_virtual_time
 from tests.support.worlds.vrm_world import RUNNING, World, datacenter, host, launched, vm

@@ -12,7 +12,7 @@ from prometheus_client import CollectorRegistry
 
 from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, vrm_pb2
 from cluster.simulated.network.network import SimulatedNetwork
-from fusion.policy.balancing.settings import Automation, BalancingSettings
+from fusion.settings.balancing import Automation, BalancingSettings
 from fusion.spec import ClusterSpec, Datacenter
 from tests.support.availability.ha_world import disk_vm, in_a_datacenter, stored
 from tests.support.worlds.virtual_time import until

@@ -16,7 +16,7 @@ from cluster.roles.vrm.tasks.store import SCHEMA, VrmStore
 from cluster.roles.vrm.tasks.tasks import Task, Tasks
 from cluster.rpc import convert
 from cluster.rpc.v1 import common_pb2, vrm_pb2
-from fusion.migration.settings import (
+from fusion.settings.migration import (
     AdaptiveRate,
     Compression,
     MigrationSettings,

@@ -10,7 +10,7 @@ import grpc
 import pytest
 
 from cluster.rpc.v1 import common_pb2, vrm_pb2
-from fusion.migration.settings import MigrationSettings
+from fusion.settings.migration import MigrationSettings
 from fusion.spec import ClusterSpec, Datacenter, Placement
 from fusion.vms.states import vm_number
 from tests.cluster.roles.vrm.availability.test_recovery import Reaper, all_ended, reaped

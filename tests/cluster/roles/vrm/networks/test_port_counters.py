@@ -95,7 +95,7 @@ def test_a_load_has_the_highest_rate_so_far(vrm: Vrm) -> None:
         vrm.report(INTERVAL_S, vm1_0=total)
         vrm.counters.use()  # readers change nothing
         vrm.report(0.1, vm1_0=total)  # a prompt report
-    load = vrm.counters.port_loads()["web-1.0"]
+    load = vrm.counters.port_loads([SimpleNamespace(number=1)])["web-1.0"]
     assert load.sent_bps == pytest.approx(8 * 50 / INTERVAL_S, rel=0.03)
     assert load.peak_bps == pytest.approx(8 * 500 / INTERVAL_S, rel=0.03)
 

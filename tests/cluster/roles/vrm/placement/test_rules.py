@@ -14,7 +14,7 @@ from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.balancing_pb2_grpc import BalancingStub, PlacementRulesStub
 from cluster.runtime.parties import VRM
 from cluster.simulated.network.network import SimulatedNetwork
-from fusion.policy.balancing.settings import (
+from fusion.settings.balancing import (
     Automation,
     BalancingSettings,
     Rule,

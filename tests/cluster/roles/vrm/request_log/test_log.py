@@ -123,6 +123,24 @@ def test_settings_are_logged_with_their_values() -> None:
     assert balancing_pb2.ConfigureBalancingRequest.FromString(entry.message) == request
 
 
+#: Messages of the datacenter's own parties: hosts, arrays, the gateway, and the other site.
+OF_PARTIES = frozenset(
+    methods._full_names(
+        {
+            "GroupCopies": "CheckCopy BeginCopy WriteCopy CompleteCopy",
+            "NetworkUpdates": "ReadChanges",
+            "Peers": "FindPeers",
+            "Recoveries": "FollowGroups",
+            "Registry": "Register Report",
+            "ServiceReports": "ReadReport ReportServices",
+            "SitePeer": "CompareSeats StoreGroup RemoveGroup",
+            "TrafficReports": "ReportResults",
+            "Vrm": "WakeForClient",
+        }
+    )
+)
+
+
 def test_every_method_of_the_vrm_is_in_one_table(monkeypatch: pytest.MonkeyPatch) -> None:
     """A new method fails here until somebody decides on it."""
     served = Handlers()
@@ -134,5 +152,5 @@ def test_every_method_of_the_vrm_is_in_one_table(monkeypatch: pytest.MonkeyPatch
     plain = Wiring.__init__
     monkeypatch.setattr(Wiring, "__init__", build)
     log_of()
-    tables = (methods.CHANGES, methods.QUESTIONS, methods.ACCOUNTS, methods.OF_PARTIES)
+    tables = (methods.CHANGES, methods.QUESTIONS, methods.ACCOUNTS, OF_PARTIES)
     assert sorted(served.methods) == sorted(name for table in tables for name in table)

@@ -9,7 +9,7 @@ from cluster.live.actors.stores import LiveStores
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.roles.vrm.tasks.tasks import TaskStatus
-from fusion.storage.volume_id import VolumeId
+from fusion.base.volume_id import VolumeId
 
 
 @dataclass(frozen=True)

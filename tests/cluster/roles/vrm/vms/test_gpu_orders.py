@@ -11,7 +11,7 @@ from cluster.rpc.v1 import devices_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
 from cluster.runtime.parties import VRM
-from fusion.hosts.gpus.spec import HostGpus
+from fusion.settings.gpus import HostGpus
 from fusion.spec import PlannedVm
 from tests.support.worlds.virtual_time import in_virtual_time, until
 from tests.support.worlds.vrm_world import World, datacenter, host, launched, vm

@@ -11,8 +11,8 @@ import pytest
 from google.protobuf.field_mask_pb2 import FieldMask
 
 from cluster.rpc.v1 import common_pb2, vrm_pb2
+from fusion.settings.hot_plug import GuestSystem
 from fusion.spec import GIB, PlannedVm
-from fusion.vms.hot_plug.spec import GuestSystem
 from tests.support.worlds.virtual_time import in_virtual_time, until
 from tests.support.worlds.vrm_world import World, datacenter, host, launched, vm
 

@@ -11,7 +11,7 @@ from google.protobuf.field_mask_pb2 import FieldMask
 
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import common_pb2, vrm_pb2
-from fusion.hosts.numa.spec import HostNuma
+from fusion.settings.numa import HostNuma
 from fusion.spec import GIB, PlannedVm
 from tests.support.worlds.virtual_time import in_virtual_time
 from tests.support.worlds.vrm_world import datacenter, host, launched, vm

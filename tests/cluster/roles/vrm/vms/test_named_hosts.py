@@ -10,7 +10,7 @@ import pytest
 
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.runtime.network import Plane
-from fusion.policy.balancing.settings import Rule, RuleKind, Strength
+from fusion.settings.balancing import Rule, RuleKind, Strength
 from fusion.spec import Admission, AdmissionKind, ClusterSpec, Datacenter, PlannedVm
 from tests.support.availability.ha_world import cut, disk_vm, ended, mend, stored
 from tests.support.worlds.virtual_time import in_virtual_time, until

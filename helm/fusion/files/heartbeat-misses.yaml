@@ -1,2 +1,0 @@
-# Defaults of platforms; generated.
-vsphere: 10
