@@ -25,8 +25,10 @@ from cluster.telemetry.observe.programs import GRAFANA, READY_PATHS, Program
 from fusion.errors import FusionError
 
 #: Prometheus first reads its log, and Grafana creates its database. In this limit and the next
-#: two, waits of the program for a processor do not count.
+#: three, waits of the program for a processor do not count.
 _READY_WITHIN_S = 90.0
+
+_FIRST_ANSWERS_WITHIN_S = 30.0
 
 #: Grafana may answer before it has loaded the data source and the dashboards.
 _PROVISIONED_WITHIN_S = 30.0
@@ -86,7 +88,7 @@ def wait_until_working(
         raise FusionError(f"{program.name} is not working: {defects[0].text}; {_see(log)}")
     if program.name != GRAFANA:
         return
-    silence = _Defect("it doesn't respond to data source requests", _PROVISIONED_WITHIN_S)
+    silence = _Defect("it doesn't respond to data source requests", _FIRST_ANSWERS_WITHIN_S)
     asking = _Asking(lambda: _defects_of_grafana(program.url), silence, _ASK_GRAFANA_EVERY_S)
     if defects := asking.lasting_defects(process, check_running):
         texts = ", and ".join(defect.text for defect in defects)

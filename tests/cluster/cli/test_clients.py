@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from cluster.api import connection
 from cluster.api.operations.clients import read_clients
 from cluster.cli.terminal.client import ask_parties
 from cluster.rpc.services import add_services
@@ -280,10 +279,7 @@ def test_datastores(served: Served, fusion: Fusion) -> None:
     assert fusion("datastore", "list").out.splitlines()[1].split()[-4:] == ["25", "%", "130", "%"]
 
 
-def test_a_gateway_that_keeps_silent(
-    served: Served, fusion: Fusion, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    monkeypatch.setattr(connection, "CONNECT_TIMEOUT_S", 0.2)
+def test_a_gateway_that_keeps_silent(served: Served, fusion: Fusion, tmp_path: Path) -> None:
     run = a_run("demo", served.port, tmp_path / "run-1")
     replace(run, addresses={**run.addresses, GATEWAY: "127.0.0.1:1"}).save()
     said = fusion("client", "list", "--json")

@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from cluster.api import connection
 from cluster.live.run.run_state import find
 from cluster.live.run.site_record import other_site, update_site_record
 from cluster.rpc.errors import unary
@@ -87,7 +86,6 @@ Pair = dict[str, FakeSite]
 def sites(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Pair]:
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))
     monkeypatch.setenv("COLUMNS", "120")
-    monkeypatch.setattr(connection, "CONNECT_TIMEOUT_S", 1.0)
     pair = {"paris": FakeSite("paris", "lyon"), "lyon": FakeSite("lyon", "paris")}
     with ExitStack() as served:
         for name, site in pair.items():

@@ -18,6 +18,8 @@ from cluster.live.launch.run_record import RunRecord
 from cluster.live.launch.side_programs import ProgramPorts, SidePrograms
 from cluster.live.network.loopback_http import request
 from cluster.live.run.observer_record import observers_of, why_absent
+from cluster.live.run.port_registry import choosing_ports
+from cluster.live.run.ports import choose
 from cluster.live.run.process_table import myself, stop
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import save_datacenter
@@ -27,11 +29,6 @@ from cluster.tools.observe.workspace import Workspace
 from fusion.errors import FusionError
 from tests.live import planted_grafana
 from tests.support.systems import stand_in_programs
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
 
 
 class Launch:
@@ -44,7 +41,9 @@ class Launch:
         run = folder / "home" / "demo" / "run-1"
         (run / "logs").mkdir(parents=True)
         self.record = RunRecord(RunState("demo", str(run), myself("launcher"), "up"))
-        self.ports = {name: free_port() for name in programs.NAMES}
+        with choosing_ports() as self.registry:
+            self.ports = choose(programs.NAMES, None, self.registry.reserved())
+            self.registry.reserve(list(self.ports.values()))
 
     @property
     def running(self):
@@ -77,6 +76,7 @@ def launch(tmp_path, monkeypatch):
     launch = Launch(tmp_path)
     yield launch
     launch.end()
+    launch.registry.release()
 
 
 def test_a_slow_start_is_no_failure(launch, monkeypatch):
@@ -89,8 +89,8 @@ def test_a_slow_start_is_no_failure(launch, monkeypatch):
 
 def test_a_grafana_without_the_health_check_may_stay(launch, monkeypatch):
     monkeypatch.setenv("PLANTED_GRAFANA", "old")
-    monkeypatch.setattr(observer_check, "_PROVISIONED_WITHIN_S", 5.0)
     launch.start()
+    assert launch.problem("grafana") == ""
     assert launch.running == ["prometheus", "grafana"]
 
 
@@ -108,7 +108,9 @@ def test_a_grafana_that_cannot_show_dashboards_is_ended(
     launch, monkeypatch, defects, named, not_named
 ):
     monkeypatch.setenv("PLANTED_GRAFANA", defects)
-    monkeypatch.setattr(observer_check, "_PROVISIONED_WITHIN_S", 1.0)
+    monkeypatch.setattr(observer_check, "_PROVISIONED_WITHIN_S", 0.0)
+    if defects == "stuck":
+        monkeypatch.setattr(observer_check, "_FIRST_ANSWERS_WITHIN_S", 0.0)
     monkeypatch.setattr(observer_check, "_PLUGIN_WITHIN_S", 0.0)
     launch.start()
     assert launch.running == ["prometheus"]
@@ -135,7 +137,7 @@ def test_a_program_that_never_becomes_ready_is_given_up(launch, monkeypatch, tmp
     workspace = Workspace("any")
     workspace.folder = tmp_path
     with (
-        started(programs.grafana(tmp_path, free_port(), tmp_path), workspace) as child,
+        started(programs.grafana(tmp_path, launch.ports["grafana"], tmp_path), workspace) as child,
         pytest.raises(FusionError, match="grafana is not working: it"),
     ):
         child.wait_until_ready(lambda: None)
