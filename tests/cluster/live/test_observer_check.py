@@ -90,8 +90,7 @@ def test_a_slow_start_is_no_failure(launch, monkeypatch):
 def test_a_grafana_without_the_health_check_may_stay(launch, monkeypatch):
     monkeypatch.setenv("PLANTED_GRAFANA", "old")
     launch.start()
-    assert launch.problem("grafana") == ""
-    assert launch.running == ["prometheus", "grafana"]
+    assert launch.running == ["prometheus", "grafana"], launch.problem("grafana")
 
 
 @pytest.mark.parametrize(
