@@ -125,12 +125,14 @@ def _placed(
             now = replace(now, tenancy=tenancy.copy(), companions=leaving)
         destinations, left = {}, list(hosts)
         for vm in vms:
-            barred = ~suitable.of(vm, left)
-            decision = policy.place(vm.request, replace(now, kept_back=barred))
+            for passing in suitable.preferred(vm, suitable.of(vm, left)):
+                decision = policy.place(vm.request, replace(now, kept_back=~passing))
+                if decision.host is not None:
+                    break
             if decision.host is not None:
                 now.commit(row_of[decision.host], vm.request)
                 destinations[vm.number] = decision.host
-                if vm.with_disks:
+                if vm.with_disks and decision.host not in vm.replicas:
                     row = row_of[decision.host]
                     left[row] = left[row].with_space(left[row].space_for(vm.spec, cluster))
         for vm in vms:

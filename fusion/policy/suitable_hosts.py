@@ -43,6 +43,13 @@ class SuitableHosts:
                 passing[row] = has_disk_space(vm, hosts[row], self._cluster)
         return passing
 
+    def preferred(self, vm: VmFacts, passing: Mask) -> list[Mask]:
+        """Return ``passing`` after those of them that need no disks sent, if there are any."""
+        if not (vm.with_disks and vm.replicas):
+            return [passing]
+        with_copy = passing & np.array([host.spec.name in vm.replicas for host in self._hosts])
+        return [with_copy, passing] if with_copy.any() else [passing]
+
     def _compatible_with(self, vm: VmFacts) -> Mask:
         spec = vm.spec
         kind = spec.cluster, spec.arrays, spec.networks, spec.gpu, spec.gpu_shared

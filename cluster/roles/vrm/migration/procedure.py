@@ -34,6 +34,7 @@ from cluster.roles.vrm.inventory.history import UNDER_WAY
 from cluster.roles.vrm.inventory.migration_log import GIVES_WAY, Migration
 from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
 from cluster.roles.vrm.migration.planner import MigrationPlanner
+from cluster.roles.vrm.migration.settings import use_copy
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING
 from cluster.rpc.migration_results import result_of
@@ -89,6 +90,7 @@ class MigrationProcedure:
     def start(self, migration: Migration, destination: Host) -> None:
         """Start a migration that passed every check; durable before any request is sent."""
         vm, source, forecasts = migration.vm, migration.source, self.planner.forecasts
+        use_copy(migration.settings, vm, destination)
         forecast = forecasts.of(vm, source, destination, forecasts.settings(vm, migration.settings))
         if migration.with_disks:
             datastores = self.planner.disks.confirm_datastores(migration, destination)

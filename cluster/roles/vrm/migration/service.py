@@ -13,7 +13,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm, name_of
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.migration.procedure import MigrationProcedure
 from cluster.roles.vrm.migration.queue import MigrationQueue
-from cluster.roles.vrm.migration.settings import settings_of
+from cluster.roles.vrm.migration.settings import settings_of, use_copy
 from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations
 from cluster.roles.vrm.placement.rule_store import RuleStore
 from cluster.roles.vrm.placement.ruled_vms import NO_MOVES, Moves
@@ -146,6 +146,7 @@ class MigrationService:
         forecast = None
         if vm.host is not None and destination is not None:
             forecasts = self.planner.forecasts
+            use_copy(complete, vm, destination)
             forecast = forecasts.of(vm, vm.host, destination, forecasts.settings(vm, complete))
         return MigrationPlan(vm, destination, checks, forecast, complete)
 
@@ -193,9 +194,9 @@ class MigrationService:
     ) -> common_pb2.MigrationSettings:
         cluster = self.core.inventory.cluster(vm.spec.cluster)
         complete = convert.migration_to_message(settings_of(settings, cluster.migration))
-        has_copy_there = name_of(destination) in vm.disk_copies
-        complete.to_copy = has_copy_there or (bool(vm.disk_copies) and not settings.with_disks)
-        complete.with_disks = settings.with_disks and not complete.to_copy
+        complete.with_disks = settings.with_disks
+        complete.to_copy = bool(vm.disk_copies) and not settings.with_disks
+        use_copy(complete, vm, destination)
         return complete
 
     def _conflict(self, vm: Vm) -> Refused | None:

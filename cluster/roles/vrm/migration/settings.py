@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.rpc import convert
 from cluster.rpc.enumerations import COMPRESSION_OF, NO_CONVERGENCE_OF
 from cluster.rpc.v1 import common_pb2
@@ -41,3 +42,9 @@ def _check_choice(name: str, number: int, known: Mapping[Any, str]) -> None:
         raise InvalidInput(
             f"settings.{name}: invalid choice {number}; choose from: {', '.join(known.values())}"
         )
+
+
+def use_copy(settings: common_pb2.MigrationSettings, vm: Vm, destination: Host | None) -> None:
+    """Have a migration send no disks if its ``destination`` has a copy of them."""
+    if destination is not None and destination.name in vm.disk_copies:
+        settings.to_copy, settings.with_disks = True, False
