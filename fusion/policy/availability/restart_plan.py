@@ -140,6 +140,11 @@ def _starter(vm: VmSpec, cluster: ClusterSpec, manager: Manager, stop: Stop) -> 
     return Starter.HOST if returns_with_host and stop is not Stop.ORDER else Starter.OPERATOR
 
 
+def waits_for_reboot(vm: VmSpec, cluster: ClusterSpec, stop: Stop) -> bool:
+    """Return whether HA freezes ``vm`` as soon as ``stop`` is requested, until its host is back."""
+    return stop is Stop.HOST_REBOOT and _is_managed_by_ha(vm, cluster, stop)
+
+
 def _is_managed_by_ha(vm: VmSpec, cluster: ClusterSpec, stop: Stop) -> bool:
     """Return whether HA still wants ``vm`` to run after ``stop``."""
     if stop in (Stop.HOST_REBOOT, Stop.HOST_POWER_OFF):

@@ -111,9 +111,13 @@ def test_an_event_while_guests_shut_down(tmp_path, operation, shutdown_s, event)
         task = getattr(dc.hosts["h1"], operation)(shut_down=True, wait=False)
         dc.run(10)
         if event == "host dies":
-            dc.fault("host_crash", "h1")
+            crash = dc.fault("host_crash", "h1")
+            if operation == "reboot":
+                dc.run(200)
+                assert dc.vms["app"].state != "running"
+                crash.heal()
             wait_for_app(dc)
-            assert dc.vms["app"].host != "h1"
+            assert (dc.vms["app"].host == "h1") == (operation == "reboot")
             return
         if event == "cancel":
             task.cancel()
@@ -128,6 +132,18 @@ def test_an_event_while_guests_shut_down(tmp_path, operation, shutdown_s, event)
     with Datacenter.simulate(state) as dc:
         wait_for_app(dc)
         assert (dc.vms["app"].host == "h1") == (operation == "reboot")
+
+
+@pytest.mark.parametrize("after_s", [0, 10])
+@pytest.mark.parametrize(("fault", "lasts_s"), [("host_crash", 1), ("host_hang", 25)])
+def test_guests_wait_for_a_rebooting_host_that_is_lost_briefly(fault, lasts_s, after_s):
+    with Datacenter.simulate(estate("proxmox", vm("app", shutdown=30))) as dc:
+        dc.hosts["h1"].reboot(shut_down=True, wait=False)
+        dc.run(after_s)
+        dc.fault(fault, "h1", duration=lasts_s)
+        dc.run(60)
+        wait_for_app(dc)
+        assert dc.vms["app"].host == "h1"
 
 
 @pytest.mark.parametrize("operation", ["reboot", "off"])

@@ -18,7 +18,7 @@ from cluster.roles.vrm.availability.pending_losses import (
 from cluster.roles.vrm.availability.power_losses import LossInstants
 from cluster.roles.vrm.availability.restart_delays import RestartDelays
 from cluster.roles.vrm.availability.restart_plans import (
-    plan_after,
+    plan_of,
     shut_down_with,
 )
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
@@ -27,7 +27,7 @@ from cluster.roles.vrm.inventory.failover_log import KIND, FailoverCause
 from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.tasks.events import Severity, active_objects
-from fusion.policy.availability.restart_plan import Starter, Stop
+from fusion.policy.availability.restart_plan import Starter
 
 
 @dataclass(eq=False)
@@ -108,11 +108,11 @@ class HighAvailability:
 
     def restart_shut_down(self, host: Host, cause: FailoverCause) -> int:
         """Restart the VMs that were shut down with ``host``, which is off or lost now, as far as
-        their plans leave them to HA after a power-off. Return their number.
+        their plans leave them to HA. Return their number.
         """
         core = self.core
         own = shut_down_with(core, host)
-        vms = [vm for vm in own if plan_after(core, vm, Stop.HOST_POWER_OFF).starter is Starter.HA]
+        vms = [vm for vm in own if plan_of(core, vm).starter is Starter.HA]
         for vm in vms:
             if vm.host is None:
                 self.restart_stopped(vm, host, cause)

@@ -337,19 +337,21 @@ class HostOperations:
                 left = await self.host_power.power_off(host)
         except FusionError:
             self.core.inventory.host_states.set_switched_off(host, off=False)
-            self._give_up_shutdown(host)
+            self._give_up_shutdown(host, vms, task)
             self.own_vms.start_all(host)
             self.restarts.retry_now()  # VMs that were lost meanwhile may start there
             raise
         return f"; {left}" if left else ""
 
-    def _give_up_shutdown(self, host: Host) -> None:
+    def _give_up_shutdown(self, host: Host, vms: VmsOfHost, task: Task) -> None:
         """Deal with the VMs that were shut down for a power-off or reboot that will not happen."""
         if host.reachable:  # it stays in use, and they stay off
             for vm in shut_down_with(self.core, host):
                 note_shutdown_with_host(self.core, vm, Stop.MAINTENANCE)
-        else:
-            self.host_power.availability.restart_shut_down(host, FailoverCause.HALTED)
+            return
+        if vms is VmsOfHost.SHUT_DOWN:
+            self.shutdown.keep_for_lost_host(host, task)
+        self.host_power.availability.restart_shut_down(host, FailoverCause.HALTED)
 
     async def _reboot(self, host: Host, vms: VmsOfHost, task: Task) -> str:
         left = ""

@@ -7,7 +7,7 @@ from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.host_power import HostPower
-from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host
+from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host, shut_down_with
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hosts.actions import stop_by
 from cluster.roles.vrm.hosts.cancellation import GroupAborted, GroupCancellation, GroupCancelled
@@ -15,11 +15,13 @@ from cluster.roles.vrm.hosts.evacuation import Evacuation
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.pools.departures import PoolDepartures
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.vms.autostart import await_return
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.rpc.v1 import common_pb2
 from fusion.base.names import format_names
 from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, Refused
+from fusion.policy.availability.restart_plan import Stop, waits_for_reboot
 from fusion.vms.shutdown_limits import ShutdownLimits, explain_overdue
 from fusion.vms.states import VmAction, VmState
 
@@ -111,7 +113,29 @@ class VmShutdown:
             stop = self._order_stop(vm, limits)
             if was_to_run and vm.desired is Desired.STOPPED:
                 note_shutdown_with_host(self.core, vm, stop_by(task))
+                if vm.operation is not None and self._waits_for_reboot(vm, task):
+                    vm.operation.desired_before = Desired.STOPPED  # even if the stop fails
         return stop
+
+    def _waits_for_reboot(self, vm: Vm, task: Task) -> bool:
+        cluster = self.core.inventory.cluster(vm.spec.cluster)
+        return waits_for_reboot(vm.spec, cluster, stop_by(task))
+
+    def keep_for_lost_host(self, host: Host, task: Task) -> None:
+        """Leave the VMs that wait for a reboot to ``host``, which was lost while they shut down.
+
+        That includes those whose shutdown hasn't begun.
+        """
+        core = self.core
+        with core.store.transaction():
+            for vm in core.inventory.workloads_on(host):
+                if vm.failing_over or self.host_power.availability.may_have_moved(vm):
+                    continue
+                if vm.desired is Desired.RUNNING and self._waits_for_reboot(vm, task):
+                    core.inventory.vm_states.set_desired(vm, Desired.STOPPED)
+                    note_shutdown_with_host(core, vm, Stop.HOST_REBOOT)
+            if any(self._waits_for_reboot(vm, task) for vm in shut_down_with(core, host)):
+                await_return(core, host)
 
     def _order_stop(self, vm: Vm, limits: ShutdownLimits) -> Task | None:
         is_overdue = limits.overdue_s(vm.spec, vm.state, self.core.clock.now()) >= 0.0
