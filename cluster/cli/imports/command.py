@@ -149,7 +149,7 @@ def import_estate(
             )
         if loads:
             raise _without_hosts(source, file)
-        with _remedies(source, file, encoding):
+        with _remedies(source, file, encoding, are_traces=True):
             made = draft(source, file, platform or NO_PLATFORM, encoding)
         _write(file, made.text, force=force)
         facts = {"platform": platform or NO_PLATFORM, "timers": made.timers}
@@ -205,17 +205,22 @@ def _report_inventory(file: Path, json: bool, imported: Imported, *, given: Sequ
 
 
 @contextmanager
-def _remedies(source: Path, file: Path, encoding: str | None) -> Iterator[None]:
+def _remedies(
+    source: Path, file: Path, encoding: str | None, *, are_traces: bool = False
+) -> Iterator[None]:
     """Name the option for a wrong encoding, and the right command if ``source`` only has loads."""
     try:
         yield
     except WrongEncoding as error:
         raise InvalidInput(f"{error}, or name its encoding with --encoding") from None
-    except InvalidInput:
+    except InvalidInput as error:
         from cluster.files.importers.loads.files import are_loads_alone
 
         if source.exists() and are_loads_alone(source, encoding):
-            raise _without_hosts(source, file) from None
+            hint = _without_hosts(source, file)
+            # A folder of traces with one error looks the same as a folder of loads.
+            is_folder_of_traces = are_traces and source.is_dir()
+            raise InvalidInput(f"{error}. Or {hint}") if is_folder_of_traces else hint from None
         raise
 
 

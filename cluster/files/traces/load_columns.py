@@ -96,6 +96,8 @@ class Columns:
         kinds = PERCENT, MHZ, CORES
         found.sort(key=lambda load: next(at for at, kind in enumerate(kinds) if load.kind is kind))
         self.loads = found[:1] or self._of_vms()
+        if len(self.loads) == 1:  # its title is that of a metric, such as "value"
+            self.loads = [self.loads[0]._replace(vm=name)]
 
     def _load(self, vm: str, column: int) -> LoadColumn:
         written = title_of(self._header.names[column]).unit

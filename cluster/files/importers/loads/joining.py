@@ -98,6 +98,8 @@ def join_loads(
 def _only(finder: VmFinder, load: Readings | Summary, joined: Joined) -> Vm | None:
     """Return the VM that a load belongs to, None if it is not certain."""
     found = finder.find(load.name, load.identity)
+    if not found and isinstance(load, Readings) and load.title:
+        found = finder.find(load.title, "")
     if len(found) == 1:
         if has_lost_letters(load.name):
             joined.guessed[load.name] = found[0].name

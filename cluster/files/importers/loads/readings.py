@@ -36,6 +36,8 @@ class Readings:
     metric: Metric
     at_s: array[float] = field(default_factory=lambda: array("d"))
     loads: array[float] = field(default_factory=lambda: array("d"))
+    #: Title of a file's only load column. It names the VM if no VM has the name of the file.
+    title: str = ""
 
     @property
     def amounts_without_unit(self) -> Sequence[float]:

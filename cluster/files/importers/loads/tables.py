@@ -66,7 +66,8 @@ class _Table:
 
     def __init__(self, path: Path, source: str, form: TableForm, hints: Hints) -> None:
         self.found: dict[tuple[str, ...] | int, Readings] = {}
-        self._source, self._form, self._path = source, form, path
+        self._source, self._form = source, form
+        self._file_name = path.name.partition(".")[0]
         self._instants = Instants(
             path, source, form.header, form.time, form.clock, notation=hints.notation
         )
@@ -115,7 +116,7 @@ class _Table:
             found = metric or self._metric(*named)
             if found is None or (form.vm is not None and not (name or identity)):
                 return None
-            name = name if form.vm is not None else self._path.name.partition(".")[0]
+            name = name if form.vm is not None else self._file_name
             series = self.found[key] = Readings(self._source, name, identity, found)
         return series
 
@@ -135,7 +136,10 @@ class _Table:
         title = title_of(name)
         unit = unit_of(title.unit) if name[-1] in "])%" else None
         metric = _UNKNOWN if unit is None else _metric_in(unit)
-        return Readings(self._source, name if unit is None else title.name, "", metric)
+        name = name if unit is None else title.name
+        if len(self._form.loads) == 1:
+            return Readings(self._source, self._file_name, "", metric, title=name)
+        return Readings(self._source, name, "", metric)
 
 
 def _metric_in(unit: Unit) -> Metric:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from cluster.files.importers.loads.files import read_loads
 from cluster.files.traces.azure import REPEATED_VMS
 from cluster.files.traces.formats import ALL, Format, read, recognised
 from cluster.files.traces.selection import Selection
@@ -96,6 +97,14 @@ def test_joined_files_with_a_column_of_vms(tmp_path: Path, delimiter: str, by_ti
     assert sorted(vm.name for vm in traces.vms) == ["web-1", "web-2"]
     assert sorted(loads(traces)) == [[10, 20, 30], [40, 50, 60]]
     assert len(found(joined, Selection(1)).vms) == 1
+
+
+@pytest.mark.parametrize("title", ["value", "CPUUtilization", "Average [%]"])
+def test_a_file_with_one_load_column_is_named_after_its_vm(tmp_path: Path, title: str) -> None:
+    for vm, percent in (("db", 20), ("web", 30)):
+        (tmp_path / f"{vm}.csv").write_text(f"timestamp,{title}\n2024-03-14 10:00,{percent}\n")
+    assert [vm.name for vm in found(tmp_path).vms] == ["db", "web"]
+    assert [series.name for series in read_loads(tmp_path).series] == ["db", "web"]
 
 
 def test_joined_files_without_a_column_of_vms_are_refused(tmp_path: Path) -> None:
