@@ -18,7 +18,7 @@ MOST_CHARACTERS = 255
 class Members:
     """Hosts and VMs of the cluster ``name``. VMs have the host to which they are pinned, or an
     empty string. ``elsewhere`` has the clusters of all other hosts and VMs, ``racks`` the racks of
-    the hosts. The VMs in ``local`` are bound by their volumes.
+    the hosts. The VMs in ``local`` are bound by their volumes, and ``stopped`` ones need no host.
     """
 
     name: str
@@ -27,6 +27,7 @@ class Members:
     elsewhere: Mapping[str, str] = field(default_factory=dict)
     racks: Mapping[str, str] = field(default_factory=dict)
     local: Collection[str] = ()
+    stopped: Collection[str] = ()
 
     def not_a_host(self, written: str) -> str:
         """Return a sentence if ``written`` matches no host; empty if it does."""

@@ -202,8 +202,8 @@ def _crowded(
     groups: _Groups,
     members: Members,
 ) -> Iterator[Contradiction]:
-    """Yield a contradiction if VMs that ``rule`` keeps apart by name lack hosts, or racks."""
-    vms = [vm for vm in dict.fromkeys(rule.vms) if not is_pattern(vm)]
+    """Yield a contradiction if running VMs that ``rule`` names lack separate hosts, or racks."""
+    vms = [vm for vm in dict.fromkeys(rule.vms) if not (is_pattern(vm) or vm in members.stopped)]
     place_of = members.racks if rule.spreads else {host: host for host in members.hosts}
     places = frozenset(place_of.values())
     possible = {

@@ -25,6 +25,7 @@ from cluster.files.importers.parts.removal import keep_clusters, remaining_names
 from cluster.files.importers.places import apply_places
 from cluster.files.importers.platforms import fit_quorums
 from cluster.files.importers.proxmox_replication import Job, read_jobs
+from cluster.files.importers.rule_strengths import assume_strengths
 from cluster.files.importers.sources import read_inventory
 from cluster.files.importers.tables.limits import MAX_FILE_BYTES
 from cluster.files.importers.tables.workbook import Workbook, is_workbook
@@ -98,6 +99,7 @@ def import_export(
         if joined is not None:
             count_vms(inventory, joined)
     choose_manager_vms(inventory)
+    assume_strengths(inventory)
     assume_defaults(inventory)
     assume_used_memory(inventory)
     assume_migrations(inventory)

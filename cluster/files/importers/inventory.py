@@ -56,6 +56,7 @@ class Rule:
     name: str
     together: bool
     vms: list[Vm]
+    strength: str = "should"
 
 
 @dataclass(slots=True)

@@ -135,7 +135,7 @@ def _rule(rule: Rule, names: Counter[str]) -> str:
         (
             ("name", scalar(name if names[name] == 1 else f"{name} {names[name]}")),
             ("kind", "keep-together" if rule.together else "keep-apart"),
-            ("strength", "should"),
+            ("strength", rule.strength),
             ("vms", listing(scalar(vm.name) for vm in rule.vms)),
         )
     )

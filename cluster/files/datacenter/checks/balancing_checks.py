@@ -40,6 +40,7 @@ def check_balancing(
                 for name in plan.names
             },
             {name for plan in vms if plan.disk_hosts for name in plan.names},
+            {name for plan in vms if not plan.group.start for name in plan.names},
         )
         _check_settings(f"clusters[{index}]", cluster, members, mistakes)
         _check_rules(f"clusters[{index}].rules", cluster, members, mistakes)

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Host, Vm, name_of
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from cluster.roles.vrm.placement.ruled_vms import NO_MOVES, Moves, RuledVms
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc import balancing
@@ -130,6 +130,7 @@ class RuleStore:
             cluster_of | {vm.name: vm.spec.cluster for vm in vms},
             racks,
             {vm.name for vm in vms if vm.spec.local_host},
+            {vm.name for vm in vms if vm.desired is Desired.STOPPED},
         )
 
     def _racks(self, cluster: str) -> dict[str, str]:

@@ -38,14 +38,15 @@ def test_rules_are_added_empty_then_filled_then_deleted():
         await change(operationType=1, **filled, vms=vms[:2])
         assert [one["name"] for one in (await rules())[0]["vms"]] == ["a", "b"]
 
-        # Three VMs cannot be apart on two hosts: the rule stays as it was.
+        # Three running VMs cannot be apart on two hosts: the rule stays as it was.
         await change(400, operationType=1, **filled, vms=vms)
         assert [one["name"] for one in (await rules())[0]["vms"]] == ["a", "b"]
         await change(404, operationType=0, ruleIndex=1)
         await change(operationType=0, ruleIndex=rule["ruleIndex"])
         assert await rules() == []
 
-    with_rest(FACTS, trial)
+    running = [PlannedVm(vm(name), name, start=True) for name in ("a", "b", "c")]
+    with_rest(datacenter([host("cna-01"), host("cna-02")], running), trial)
 
 
 async def urns(client: RestClient) -> list[str]:
