@@ -77,6 +77,11 @@ def _on_dom0(present: Datacenter, after: Datacenter) -> Iterator[str]:
 
 
 def _on_disks(present: Datacenter, after: Datacenter) -> Iterator[str]:
+    if after.has_unlimited_storage:
+        yield (
+            f"{after.name} doesn't specify storage, so an unlimited array is assumed; add storage "
+            "to check whether the volumes fit"
+        )
     if any(store.other_bytes for array in present.arrays for store in array.datastores):
         yield (
             "a datastore's data moves with its volumes, in proportion to their sizes, and is "

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from fusion.errors import DatastoreFull
-from fusion.spec import DatastoreSpec, VolumeSpec
+from fusion.spec import UNLIMITED_DATASTORE, DatastoreSpec, VolumeSpec
 from fusion.units import MAX_SIZE_BYTES, format_size
 
 _NONE_REFUSED = MAX_SIZE_BYTES
@@ -30,6 +30,10 @@ class DatastoreUse:
     # Further parts of the allocated space, which only ``planned_use`` and studies tell apart.
     thick_bytes: int = 0
     copy_bytes: int = 0  # of volumes that other hosts replicate to it
+
+    @property
+    def is_unlimited(self) -> bool:
+        return (self.name, self.capacity_bytes) == UNLIMITED_DATASTORE
 
     @property
     def overcommit(self) -> float:

@@ -8,7 +8,6 @@ from collections.abc import Iterator, Mapping
 
 from cluster.cli.chaos.survey_runs import Design
 from cluster.files.datacenter.designs.warnings import cpu_shortages
-from cluster.files.datacenter.schema.storage_schema import Storage
 from cluster.studies.basis import basis_of
 from cluster.studies.columns import estate_of
 from cluster.studies.overview import Overview, overview_of_state
@@ -67,10 +66,9 @@ def _usable_bytes(datacenter: Datacenter) -> int | None:
 
     The hosts of a cluster copy a replicated datastore to each other, so its smallest one counts.
     """
-    stores = [store for array in datacenter.arrays for store in array.datastores]
-    [default] = Storage.arrays[0].datastores
-    if [(it.name, it.capacity_bytes) for it in stores] == [(default.name, default.capacity)]:
+    if datacenter.has_unlimited_storage:
         return None
+    stores = [store for array in datacenter.arrays for store in array.datastores]
     cluster_of = {host.name: host.cluster for host in datacenter.hosts}
     sizes = defaultdict[tuple[str, str], list[int]](list)
     for store in stores:

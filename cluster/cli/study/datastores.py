@@ -7,9 +7,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from cluster.cli.terminal import columns
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.text import table_width
-from cluster.studies.resource_names import format_filling
+from cluster.studies.resource_names import format_capacity, format_part
 from fusion.storage.datastores import DatastoreUse
-from fusion.units import format_size
 
 #: Datastores that a terminal lists; JSON has all.
 _MOST_DATASTORES = 5
@@ -27,13 +26,11 @@ def datastores_text(found: Sequence[DatastoreUse]) -> Iterator[str]:
 
 def _table(found: Sequence[DatastoreUse]) -> Iterator[str]:
     def shares(title: str, sizes_bytes: Iterable[int]) -> Column:
-        pairs = zip(sizes_bytes, found, strict=True)
-        cells = [format_filling(size / (use.capacity_bytes or 1)) for size, use in pairs]
-        return Column(title, cells, right=True)
+        return Column(title, list(map(format_part, sizes_bytes, found)), right=True)
 
     table = [
         Column("DATASTORE", [each.name for each in found], shortest=SHORTEST_NAME),
-        Column("SIZE", [format_size(each.capacity_bytes) for each in found], right=True),
+        Column("SIZE", list(map(format_capacity, found)), right=True),
         shares("PROVISIONED", (each.provisioned_bytes for each in found)),
         shares("THICK", (each.thick_bytes for each in found)),
     ]

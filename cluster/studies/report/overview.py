@@ -16,9 +16,14 @@ from cluster.studies.overview_phrases import (
     fullest_host,
 )
 from cluster.studies.report.tables import Row, write_table
-from cluster.studies.resource_names import format_filling, resource_name
+from cluster.studies.resource_names import (
+    format_capacity,
+    format_filling,
+    format_part,
+    resource_name,
+)
 from fusion.storage.datastores import DatastoreUse
-from fusion.units import format_count, format_size
+from fusion.units import format_count
 
 #: Rows of a table in the page; the CSV tables have all.
 _MOST_ROWS = 50
@@ -120,9 +125,9 @@ def datastore_cells(uses: Iterable[DatastoreUse]) -> list[Cells]:
     return [
         (
             each.name,
-            _filled(each.overcommit, format_filling(each.overcommit)),
-            format_filling(each.allocated),
-            format_size(each.capacity_bytes),
+            _filled(each.overcommit, format_part(each.provisioned_bytes, each)),
+            format_part(each.allocated_bytes, each),
+            format_capacity(each),
             f"{each.volumes:,}",
         )
         for each in uses

@@ -100,9 +100,10 @@ def _memory_rule(host: HostSpec, cluster: ClusterSpec) -> str:
 
 
 def _storage(datacenter: Datacenter) -> Iterator[str]:
+    size = " (assumed, unlimited)" if datacenter.has_unlimited_storage else ""
     arrays = Counter(array.standby for array in datacenter.arrays if not array.on_hosts)
     for has_standby, count in arrays.items():
-        yield format_count(count, "array") + (" with a standby" if has_standby else "")
+        yield format_count(count, "array") + (" with a standby" if has_standby else "") + size
     yield from dict.fromkeys(map(_pool, datacenter.pools.values()))
 
 
