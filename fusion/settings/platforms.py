@@ -66,6 +66,8 @@ class Platform:
     lacks: tuple[str, ...] = ()
     #: Whether it refuses VMs whose configured memory does not fit on a host.
     limits_configured_memory: bool = True
+    #: Time for the election of a new HA master, from the source of its ``storage.lease``.
+    election_s: float = 0.0
 
 
 #: Typical values of hardware, guests and applications, which every platform starts from.
@@ -106,6 +108,7 @@ PLATFORMS: Mapping[str, Platform] = {
             "vrm.needed_for_ha": Default(False, _AVAILABILITY),
         },
         limits_configured_memory=False,
+        election_s=17.0,
     ),
     "proxmox": Platform(
         "Proxmox VE",
@@ -139,6 +142,7 @@ PLATFORMS: Mapping[str, Platform] = {
             "vrm.standby",
         ),
         limits_configured_memory=False,
+        election_s=60.0,
     ),
     "fusioncompute": Platform(
         "FusionCompute",
@@ -191,6 +195,11 @@ def has_setting(platform: str, key: str) -> bool:
 def limits_configured_memory(platform: str) -> bool:
     """Return whether the configured memory of VMs has to fit on the hosts of ``platform``."""
     return platform not in PLATFORMS or PLATFORMS[platform].limits_configured_memory
+
+
+def election_s(platform: str) -> float:
+    """Return the time by which restarts are later if the lost host was the HA master."""
+    return PLATFORMS[platform].election_s if platform in PLATFORMS else 0.0
 
 
 def needs_quorum(platform: str) -> bool:

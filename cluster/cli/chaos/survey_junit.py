@@ -67,6 +67,8 @@ def _verdict(result: SurveyResult, cases: list[Case], *, stopped: bool) -> Case:
 
     if not stopped and (missed := names(Status.FAILURE)):
         return Case("verdict", Status.FAILURE, "missed", f"Missed: {missed}.")
+    if result.inconclusive and result.complete and not stopped:
+        return Case("verdict", Status.ERROR, "inconclusive", "; ".join(result.inconclusive))
     if exit_code([result], stopped):
         why = "The survey was interrupted." if stopped else "The survey did not finish."
         return Case("verdict", Status.ERROR, "unfinished", " ".join([why, *extent(result)]))

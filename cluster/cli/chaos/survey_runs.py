@@ -140,7 +140,7 @@ def exit_code(results: Sequence[SurveyResult], stopped: bool) -> int:
         return 1
     unverified = any(each.verification and not each.verification.years for each in results)
     incomplete = any(not each.complete or each.failed_repetitions for each in results)
-    return 3 if incomplete or unverified else 0
+    return 3 if incomplete or unverified or any(each.inconclusive for each in results) else 0
 
 
 def _note_cost(design: Design) -> None:

@@ -90,7 +90,7 @@ class _TrialRuns:
             edited = in_whole(edited, run.why_spread)
             run = self._launch.run(edited)
         experiment, evidence = edited.experiment, self._evidence
-        verdict = judge(experiment, evidence.control, run)
+        verdict = judge(experiment, evidence.control, run, edited.datacenter)
         return replace(evidence, experiment=experiment, run=run, verdict=verdict, part=edited.part)
 
     def baseline_for(self, after: Evidence) -> Evidence:

@@ -13,6 +13,7 @@ from cluster.tools.remedies.sorts import Reason
 from cluster.tools.remedies.table import remedy_for
 from cluster.tools.survey.analysis.failures import Failure, surveyed_failures
 from cluster.tools.survey.analysis.harm import Case, Harm, TrialMethod
+from cluster.tools.survey.analysis.open_trials import why_open
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.analysis.side_effects import lost_voters
 from cluster.tools.survey.costs.rates import YEAR_S
@@ -39,6 +40,7 @@ from cluster.tools.survey.yearly.causes import DowntimeCause, by_service, causes
 from cluster.tools.survey.yearly.moves import shifts_of
 from cluster.tools.survey.yearly.omissions import (
     in_invalid_trials,
+    of_elections_s,
     staying_down,
     untried_pairs_s,
     with_fewer_hosts,
@@ -248,6 +250,8 @@ class SurveyResult:
     failed_repetitions: tuple[str, ...] = ()
     #: Cases whose trial reached its guard while the world was busy, each with the reason.
     unfinished: tuple[str, ...] = ()
+    #: Cases that a known limit of the model leaves open, each with the limit.
+    inconclusive: tuple[str, ...] = ()
     #: Clause on why the time until late effects was extrapolated; empty if it was not.
     why_extrapolated: str = ""
     #: Those of the ``assumptions`` that stand for facts which the file lacks.
@@ -353,6 +357,11 @@ def _of_trials(survey: Survey, basis: Basis) -> SurveyResult:
         unfinished=tuple(
             f"{it.case} ({it.unfinished})" for it in survey.run.known.values() if it.unfinished
         ),
+        inconclusive=tuple(
+            f"{it.case} ({why})"
+            for it in survey.run.known.values()
+            if (why := why_open(it, datacenter))
+        ),
         why_extrapolated=max((it.why_extrapolated for it in survey.run.known.values()), default=""),
         unknown_facts=facts,
         deaths_only=survey.is_quick,
@@ -447,6 +456,10 @@ def _years(
             high_s = high_with_s(name, own[name], untried_s[name]) if most_s else year.high_s
         if complete and not at_least and year.high_s <= (1.0 - service.objective) * YEAR_S < high_s:
             at_least = "untested pairs of failures could make it miss its objective"
+        if not at_least and (elections_s := of_elections_s(survey, name, own[name])):
+            high_s = high_with_s(name, own[name], elections_s)
+            if year.high_s <= (1.0 - service.objective) * YEAR_S < high_s:
+                at_least = "it misses its objective if the lost hosts are HA masters"
         found = _service(service, year, complete, own[name], at_least)
         yield replace(found, untried_pairs_s=most_s)
 
@@ -563,7 +576,7 @@ def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons) -> Singl
         overfilled=result.overfilled,
         vms=result.fates,
         host=_failed_host(failure, datacenter),
-        harmless=is_harmless(result, reasons),
+        harmless=is_harmless(result, reasons) and not why_open(result, datacenter),
     )
 
 

@@ -127,7 +127,7 @@ def _reversals(finding: Finding, run: Run, site: Datacenter) -> list[_Reversal |
 
 
 def _reversal(finding: Finding, margin: Margin, assumed: _AssumedValues) -> _Reversal | None:
-    account, spare_s = margin
+    account, spare_s, _ = margin
     has_passed = finding.judgement is Judgement.PASS
     if has_passed and account.is_open:
         return None

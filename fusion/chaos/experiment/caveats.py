@@ -29,10 +29,9 @@ from fusion.chaos.experiment.copy_ages import (
 from fusion.chaos.experiment.deciding import account_for, deciding_finding
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Remark, Run
 from fusion.chaos.experiment.limits.question import Question
-from fusion.chaos.experiment.limits.table import KNOWN_LIMITS
+from fusion.chaos.experiment.limits.table import KNOWN_LIMITS, OMISSIONS
 from fusion.chaos.experiment.open_questions import ANY_DOWNTIME
 from fusion.chaos.experiment.patient_clients import tolerated_waits
-from fusion.chaos.experiment.shortage_causes import shortages_without_delay
 from fusion.chaos.experiment.survivor_loads import overloaded_survivors
 from fusion.chaos.experiment.unknown_facts import remarks_on_unknowns
 from fusion.settings.services import (
@@ -54,14 +53,14 @@ def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
     gaps: list[str] = []
     if verdict.judgement is Judgement.OBSERVED:
         assumed.append(assumed_times(account_for(ANY_DOWNTIME, run), run, site))
+        gaps += (gap for limit in KNOWN_LIMITS for gap in limit(asked[0]))  # no verdict to reverse
     if verdict.judgement.is_success:
         assumed += (assumed_disk_timeout(each) for each in asked)
         assumed += (text for each in asked for text in _best_cases(each))
         assumed += (text for each in asked for text in held_up_copies(each.condition, run))
         assumed += (return_before_data_loss(each.condition, run, site) for each in asked)
-        gaps += (gap for limit in KNOWN_LIMITS for each in asked for gap in limit(each))
+        gaps += (gap for omission in OMISSIONS for each in asked for gap in omission(each))
         gaps += overloaded_survivors(_asked_groups(asked, site), evidence, site)
-        gaps += (gap for each in findings for gap in shortages_without_delay(each, run))
     else:
         account = account_for(deciding_finding(evidence), run)
         assumed.append(early_give_up(account, run, site))

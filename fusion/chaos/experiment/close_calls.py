@@ -16,15 +16,17 @@ from fusion.chaos.experiment.expectations import judge_expectation
 from fusion.chaos.experiment.figures import FIGURES, Approximation
 from fusion.chaos.experiment.formatting import FigureKey, key_of
 from fusion.chaos.experiment.hypotheses import judge_hypothesis
+from fusion.chaos.experiment.real_findings import with_election
 from fusion.chaos.experiment.spec import Comparison, Condition, Experiment, Hypothesis
 from fusion.chaos.experiment.verdict import meets_abort_condition
+from fusion.spec import Datacenter
 
 #: Stands for an error without a bound, which no sentence of a finding could show.
 _LARGEST_ERROR = 1e9
 
 
 def close_calls(
-    experiment: Experiment, run: Run, left_out: LeftOut, shift_s: float
+    experiment: Experiment, run: Run, site: Datacenter, left_out: LeftOut, shift_s: float
 ) -> Iterator[CloseCall]:
     """Yield the close calls of ``run``. A period in which a gauge fails may be longer or shorter
     by ``shift_s``.
@@ -46,7 +48,7 @@ def close_calls(
         name = FigureKey.of(condition)
         if is_on_gauge and _changes_in_skip(condition, run, left_out):
             yield CloseCall(of, f"{name} crossed its limit during skipped time")
-        elif _is_near_limit(of, run, error, shift_s, is_abort=is_abort):
+        elif _is_near_limit(of, run, site, error, shift_s, is_abort=is_abort):
             yield CloseCall(of, f"{name} is too close to its limit for shortcuts")
 
 
@@ -64,7 +66,13 @@ def _changes_in_skip(condition: Condition, run: Run, left_out: LeftOut) -> bool:
 
 
 def _is_near_limit(
-    of: Hypothesis | Condition, run: Run, error: float, shift_s: float, *, is_abort: bool
+    of: Hypothesis | Condition,
+    run: Run,
+    site: Datacenter,
+    error: float,
+    shift_s: float,
+    *,
+    is_abort: bool,
 ) -> bool:
     if isinstance(of, Hypothesis):
         variants = [replace(of, condition=each) for each in _moved(of.condition, error)]
@@ -72,28 +80,29 @@ def _is_near_limit(
             # A tolerance of 0 has another meaning.
             tolerances_s = max(of.tolerance_s - shift_s, math.ulp(1.0)), of.tolerance_s + shift_s
             variants += (replace(of, tolerance_s=each) for each in tolerances_s)
-        judgements = (judge_hypothesis(it, NO_CONTROL, run).judgement for it in (of, *variants))
+        findings = (judge_hypothesis(it, NO_CONTROL, run) for it in (of, *variants))
+        judgements = (with_election(it, run, site).judgement for it in findings)
         return bool(variants) and len(set(judgements)) > 1
     if not error:
         return False
     if is_abort:
         aborts = (_aborts(each, run) for each in (of, *_moved(of, error)))
         return len(set(aborts)) > 1
-    return len(_judgements(of, run, error)) > 1
+    return len(_judgements(of, run, site, error)) > 1
 
 
 def _aborts(condition: Condition, run: Run) -> bool:
     return any(meets_abort_condition(condition, sample) for sample in run.samples)
 
 
-def _judgements(expectation: Condition, run: Run, error: float) -> set[Judgement]:
+def _judgements(expectation: Condition, run: Run, site: Datacenter, error: float) -> set[Judgement]:
     finding = judge_expectation(expectation, NO_CONTROL, run)
     variants = _moved(expectation, error)
     if expectation.comparison is Comparison.EQUAL and finding.value is not None:
         is_near = abs(finding.value - expectation.bound) <= error
         return {Judgement.PASS, Judgement.FAIL} if is_near else {finding.judgement}
-    moved = (judge_expectation(each, NO_CONTROL, run).judgement for each in variants)
-    return {finding.judgement, *moved}
+    moved = (judge_expectation(each, NO_CONTROL, run) for each in variants)
+    return {with_election(each, run, site).judgement for each in (finding, *moved)}
 
 
 def _moved(condition: Condition, error: float) -> list[Condition]:

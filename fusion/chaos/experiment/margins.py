@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from fusion.chaos.experiment.deciding import account_for, counted_accounts
+from fusion.chaos.experiment.elections import Election, election_in
 from fusion.chaos.experiment.evidence import Finding, Judgement, Run
 from fusion.chaos.experiment.figures import FIGURES, Downtime
 from fusion.chaos.experiment.hypotheses import AT_END, failing_period
@@ -21,10 +22,20 @@ class Margin(NamedTuple):
 
     account: OutageAccount
     spare_s: float
+    #: Its downtime is already taken from ``spare_s``.
+    election: Election = Election()
 
 
 def margins_of(finding: Finding, run: Run, site: Datacenter) -> Iterator[Margin]:
     """Yield the known margins of the deciding account, and of all that could take its place."""
+    counted = FIGURES[finding.condition.figure].downtime
+    ends_with_restart = counted not in (Downtime.DETECTIONS, Downtime.UNFINISHED_FAILOVERS)
+    for account, spare_s, _ in _measured_margins(finding, run, site):
+        election = election_in(account, run.recoveries if ends_with_restart else (), site.platform)
+        yield Margin(account, spare_s - election.lost_s, election)
+
+
+def _measured_margins(finding: Finding, run: Run, site: Datacenter) -> Iterator[Margin]:
     deciding = account_for(finding, run)
     if deciding is None:
         return

@@ -20,7 +20,7 @@ from fusion.chaos.experiment.evidence import (
 from fusion.chaos.experiment.figures import LATENCY, READY_SHARE
 from fusion.chaos.experiment.formatting import format_period, format_seconds
 from fusion.chaos.experiment.hypotheses import failing_period
-from fusion.chaos.experiment.missing_requests import OF_LATENCY, parties_of
+from fusion.chaos.experiment.missing_requests import parties_of
 from fusion.chaos.experiment.shortages import Pressure, Resource, Shortage
 from fusion.chaos.experiment.spec import Condition, Hypothesis
 from fusion.chaos.faults.kinds import FailureMode, FaultKind, spec_of
@@ -159,11 +159,8 @@ def is_slowed(shortage: Shortage, run: Run) -> bool:
     )
 
 
-def shortages_without_delay(passed: Finding, run: Run) -> Iterator[str]:
-    """Yield a sentence if a latency has passed although VMs lacked CPU, which delayed nothing."""
-    condition = passed.condition
-    if condition.figure not in OF_LATENCY:
-        return
+def starved_without_delay(condition: Condition, run: Run) -> list[str]:
+    """Return the VMs behind a latency that lacked CPU, although that delayed nothing."""
     without_delay = [shortage for shortage in run.shortages if shortage.worst.resource.is_cpu]
     if condition.figure == LATENCY:
         asked = {vm for it in _clients_of(condition, run) for vm in it.members or (it.vm,)}
@@ -171,11 +168,7 @@ def shortages_without_delay(passed: Finding, run: Run) -> Iterator[str]:
     else:  # not even a scheduler delays the traffic between VMs
         asked = {it.receiver for it in parties_of(condition, run) if isinstance(it, TrafficResult)}
     starved = {vm for it in without_delay for vm, unmet in it.unmet_total.items() if unmet}
-    if names := some_of(sorted(asked & starved)):
-        yield (
-            f"{names} ran short of CPU, which would slow down a real application. To check that, "
-            "add an expectation such as ready_share of VMS <= 5%."
-        )
+    return sorted(asked & starved)
 
 
 def why_ready_is_unproved(condition: Condition, run: Run, value: float) -> str:

@@ -31,7 +31,9 @@ from fusion.chaos.experiment.hypotheses import (
 from fusion.chaos.experiment.interference import explain_interference, explain_unhealed
 from fusion.chaos.experiment.open_questions import observation, why_control_is_unhealthy
 from fusion.chaos.experiment.order_times import failure_by_obstacle
+from fusion.chaos.experiment.real_findings import on_real_platform
 from fusion.chaos.experiment.spec import MOST_SAMPLES, Condition, Experiment, Hypothesis
+from fusion.spec import Datacenter
 from fusion.units import format_duration
 
 #: Limit of the VMs that a sentence names.
@@ -41,10 +43,16 @@ PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIV
 
 
 def judge(
-    experiment: Experiment, control: Run, run: Run, *, is_interrupted: bool = False
+    experiment: Experiment,
+    control: Run,
+    run: Run,
+    site: Datacenter | None = None,
+    *,
+    is_interrupted: bool = False,
 ) -> Verdict:
     """Return the verdict on ``experiment`` from its ``run`` and the ``control`` without faults.
 
+    Without the ``site``, it rests on the measurements alone, so no user should see it.
     Interference may have caused any abort, except that of a run which ``is_interrupted``.
     """
     unsteady = unsteady_hypotheses(experiment, run.samples)
@@ -59,6 +67,8 @@ def judge(
         ),
     ]
     findings = [_with_close_calls(_with_epilogue(each, run), experiment, run) for each in findings]
+    if site is not None:
+        findings = [on_real_platform(each, experiment, run, site) for each in findings]
     if interference := explain_interference(control, run):
         undecided = tuple(map(_undecided, findings))
         if is_interrupted and run.aborted:

@@ -4,6 +4,7 @@ import math
 
 import pytest
 
+from fusion.availability.assumed_values import DEMO
 from fusion.chaos.experiment.close_calls import close_calls
 from fusion.chaos.experiment.evidence import LeftOut, Measurement, Run
 from fusion.chaos.experiment.spec import Comparison, Condition, Experiment, Hypothesis, When
@@ -21,7 +22,7 @@ def run_with(*, down=range(0), skipped=range(0), **outcomes):
 
 def calls_in(run, left_out, **conditions):
     experiment = Experiment("x", "Well?", "lab", 100.0, (), **conditions)
-    return [call.why for call in close_calls(experiment, run, left_out, SHIFT_S)]
+    return [call.why for call in close_calls(experiment, run, DEMO, left_out, SHIFT_S)]
 
 
 @pytest.mark.parametrize("comparison", [Comparison.AT_MOST, Comparison.AT_LEAST, Comparison.EQUAL])

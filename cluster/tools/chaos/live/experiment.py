@@ -179,7 +179,7 @@ async def carry_out(
         seed=experiment.seed,
         control=control,
         run=faulted,
-        verdict=judge(experiment, control, faulted, is_interrupted=interrupted()),
+        verdict=judge(experiment, control, faulted, launched, is_interrupted=interrupted()),
         blast=blast_radius(loaded, faulted),
         command=_command_to_repeat(loaded, run, clock),
         versions=provenance.library_versions(),

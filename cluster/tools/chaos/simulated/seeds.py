@@ -131,7 +131,7 @@ class _SeedRunner:
 
     def __call__(self, loaded: Loaded, folder: Path | None = None) -> SeedOutcome:
         found, experiment = self._run(loaded, folder), loaded.experiment
-        verdict = judge(experiment, self.control, found.run)
+        verdict = judge(experiment, self.control, found.run, loaded.datacenter)
         evidence = Evidence(
             experiment=experiment,
             world=World.SIMULATED,

@@ -146,7 +146,8 @@ class Shortcuts(TimeSkips):
             unwritten_share=self._entries.largest_share(self._world.loop.now_s),
         )
         found = replace(found, errors=errors.by_figure(self._experiment))
-        calls = [*close_calls(self._experiment, run, found, errors.shift_s(self._experiment))]
+        shift_s = errors.shift_s(self._experiment)
+        calls = [*close_calls(self._experiment, run, datacenter, found, shift_s)]
         filled = (name for name, lacks_entries in self._short.items() if lacks_entries)
         calls += (CloseCall(None, _FILLS_UP.format(name)) for name in filled)
         if not self._windows.cover_losses(run, max(self._exact_until_s, self.began_s)):

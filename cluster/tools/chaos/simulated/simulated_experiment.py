@@ -71,7 +71,7 @@ def carry_out(
         seed=seed,
         control=control,
         run=faulted.run,
-        verdict=judge(experiment, control, faulted.run),
+        verdict=judge(experiment, control, faulted.run, loaded.datacenter),
         blast=blast_radius(loaded, faulted.run),
         command=shell.join(
             [

@@ -14,6 +14,7 @@ from enum import StrEnum
 
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import TrialResult
+from cluster.tools.survey.analysis.open_trials import why_open
 from cluster.tools.survey.findings.assumed_failures import assumed_failures, assumed_roles
 from cluster.tools.survey.findings.ranking import ranked_singles
 from cluster.tools.survey.findings.reasons import Reasons
@@ -115,7 +116,11 @@ def _worst_case(
     worst = max(results, key=lambda result: sum(fate.is_down for fate in result.fates))
     down = [fate for fate in worst.fates if fate.is_down]
     equal = {group[0]: len(group) for group in survey.classes}
-    doubts = {it.case: why for it in results if (why := it.problem or it.unfinished)}
+    doubts = {
+        it.case: why
+        for it in results
+        if (why := it.problem or it.unfinished or why_open(it, survey.run.datacenter))
+    }
     return WorstCase(
         failures=failures,
         tried=sum(equal[_failure_of(it)] for it in results if it.case not in doubts),

@@ -246,6 +246,8 @@ def _shortcuts(result: SurveyResult) -> Iterator[str]:
         yield f"The time until rebuilds and disk timeouts was extrapolated because {why}."
     if result.unfinished:
         yield f"These trials were cut short and may be wrong: {format_names(result.unfinished, 3)}."
+    if result.inconclusive:
+        yield f"These trials are inconclusive: {format_names(result.inconclusive, 3)}."
     spots, confirmed = len(result.weak_spots), sum(each.confirmed for each in result.weak_spots)
     if result.failed_repetitions:
         failed = format_names(result.failed_repetitions, 3)

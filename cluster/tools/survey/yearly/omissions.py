@@ -8,18 +8,22 @@ forecast a lower bound. It also bounds the cost of the pairs of failures that we
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Set
+from collections.abc import Sequence, Set
 
 from cluster.tools.survey.analysis.failures import DISKS, has_power_cuts
+from cluster.tools.survey.analysis.open_trials import why_open
 from cluster.tools.survey.analysis.pools import Pools
 from cluster.tools.survey.costs.pair_costs import ByRates
 from cluster.tools.survey.costs.rates import Rate
 from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.yearly.causes import DowntimeCause
 from fusion.base.names import format_names
+from fusion.chaos.experiment.elections import election_in
 from fusion.policy.availability.quorum import surplus_hosts
 from fusion.policy.availability.restart_plan import Starter
 from fusion.policy.balancing.standbys import with_hosts_for_pairs
 from fusion.settings.balancing import Automation
+from fusion.settings.platforms import election_s
 from fusion.settings.services import Dependencies
 from fusion.spec import ClusterSpec, Datacenter
 
@@ -103,13 +107,34 @@ def _without_room_for_autostart(survey: Survey) -> set[str]:
 
 
 def in_invalid_trials(survey: Survey) -> dict[str, str]:
-    """Return the services that a trial with a problem has measured, each with the first reason."""
+    """Return the services that a doubtful trial has measured, each with the first reason."""
+    trials, datacenter = list(reversed(survey.run.known.values())), survey.run.datacenter
     return {
+        name: why
+        for each in trials
+        if (why := why_open(each, datacenter))
+        for name, harm in each.harms.items()
+        if harm.lost_s
+    } | {
         name: f"the trial '{each.case}' cannot be trusted ({each.problem})"
-        for each in reversed(survey.run.known.values())
+        for each in trials
         if each.problem
         for name in each.harms
     }
+
+
+def of_elections_s(survey: Survey, service: str, causes: Sequence[DowntimeCause]) -> ByRates:
+    """Return the yearly downtime that ``service`` gains if every lost host is the HA master."""
+    platform, found = survey.run.datacenter.platform, defaultdict[tuple[Rate, ...], float](float)
+    if not election_s(platform):
+        return found
+    trials = {str(case): result for case, result in survey.run.known.items()}
+    for cause in causes:
+        trial = trials.get(cause.text)
+        if trial is not None and service in trial.accounts:
+            election = election_in(trial.accounts[service], trial.recoveries, platform)
+            found[cause.rates] += cause.a_year * election.lost_s
+    return found
 
 
 def with_fewer_hosts(datacenter: Datacenter) -> dict[str, str]:

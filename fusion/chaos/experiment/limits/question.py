@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
 from fusion.chaos.experiment.asked_vms import asked_services, asked_vms
-from fusion.chaos.experiment.deciding import account_for
 from fusion.chaos.experiment.evidence import Finding, Run
 from fusion.chaos.experiment.figures import FIGURES, Downtime
-from fusion.chaos.experiment.margins import Margin, margin_s, margins_of
+from fusion.chaos.experiment.margins import margin_s, margins_of
 from fusion.chaos.experiment.missing_requests import OF_LATENCY, OF_LEDGERS
 from fusion.chaos.experiment.spec import Condition, PlannedFault
-from fusion.policy.launch_space import allocated_at_launch
 from fusion.settings.services import ServiceGroup, groups_of
 from fusion.spec import Datacenter, VmSpec
 
@@ -84,19 +81,10 @@ class Question:
         return {volume.datastore for spec in self.specs for volume in self.site.volumes_of(spec)}
 
     @cached_property
-    def allocated_bytes(self) -> Counter[str]:
-        """Space in use at the launch, by datastore."""
-        return allocated_at_launch(self.site)
-
-    @cached_property
     def spare_s(self) -> float | None:
-        """Time by which the deciding outage or order could be longer; None if that is unknown."""
-        return margin_s(self.finding, account_for(self.finding, self.run), self.run)
-
-    @cached_property
-    def margins(self) -> list[Margin]:
-        """The same for each outage that could take the place of the deciding one."""
-        return list(margins_of(self.finding, self.run, self.site))
+        """Time by which the outages or the order in question could be longer; None if unknown."""
+        margins_s = (it.spare_s for it in margins_of(self.finding, self.run, self.site))
+        return min(margins_s, default=margin_s(self.finding, None, self.run))
 
     def could_fail_after(self, more_s: float) -> bool:
         return self.spare_s is None or self.spare_s <= more_s

@@ -14,11 +14,13 @@ from fusion.chaos.experiment.line_loads import load_behind
 from fusion.chaos.faults.parameters import BandwidthLimit, LinkImpairment
 from fusion.chaos.splits.lanes import STORAGE
 from fusion.spec import VmSpec
-from fusion.storage.data_copies import COPYING
+from fusion.storage.data_copies import COPYING, move_bytes_s
 from fusion.units import format_percent, format_rate
 
 #: Payload of a TCP segment on Ethernet.
 _SEGMENT_BITS = 8 * 1460
+
+_OF_MIGRATIONS = ("migrations_moved", "migration_downtime_s", "migration_throttle_share")
 
 
 def tcp_rate_bps(line: LineSpec) -> float:
@@ -30,22 +32,21 @@ def tcp_rate_bps(line: LineSpec) -> float:
 
 
 def copies_over_lossy_line(question: Question) -> Iterator[str]:
-    """Yield a remark if the copies behind a condition need more than TCP gets from the line."""
+    """Yield a clause if the copies behind a condition need more than TCP gets from the line."""
     load, site = load_behind(question.condition, question.run), question.site
     if load is None or site.second_site is None:
         return
     line = site.second_site.line
     if load.change_bps > tcp_rate_bps(line):
         yield (
-            f"Replication uses the whole site link despite {format_percent(line.loss)} packet "
-            f"loss. A real TCP connection gets about {format_rate(tcp_rate_bps(line))}, and the "
-            f"replicated VMs write {format_rate(load.change_bps)}. Set bandwidth to the measured "
-            "rate."
+            f"with {format_percent(line.loss)} packet loss, real replication gets about "
+            f"{format_rate(tcp_rate_bps(line))} of the site link, and the VMs write "
+            f"{format_rate(load.change_bps)}; set bandwidth to the measured rate"
         )
 
 
 def loads_over_narrow_links(question: Question) -> Iterator[str]:
-    """Yield a remark if a fault leaves storage links less than the disk loads in question need."""
+    """Yield a clause if a fault leaves storage links less than the disk loads in question need."""
     if not (question.limits_downtime or question.limits_answers):
         return
     faults = question.faults
@@ -57,47 +58,53 @@ def loads_over_narrow_links(question: Question) -> Iterator[str]:
     total_bps = sum(rates_bps.values())
     if total_bps > least_bps:
         yield (
-            f"Disk loads don't use link bandwidth. The loads on {some_of([*rates_bps])} need up "
-            f"to {format_rate(total_bps)}, but a fault leaves {format_rate(least_bps)}."
+            f"disk loads use no link bandwidth here, and a fault leaves {format_rate(least_bps)}; "
+            f"the loads on {some_of([*rates_bps])} need a bandwidth of {format_rate(total_bps)}"
         )
 
 
 def migrations_over_poor_links(question: Question) -> Iterator[str]:
-    """Yield a remark on each fault that would have slowed down a migration."""
-    run = question.run
-    for fault in _slowing_faults(question, "migration"):
+    """Yield a clause on each fault that would have slowed down a migration."""
+    run, condition = question.run, question.condition
+    if not (question.limits_orders or condition.figure in _OF_MIGRATIONS):
+        return
+    fastest_bps = max(host.migration_bps for host in question.site.hosts)
+    for fault in _slowing_faults(question, "migration", fastest_bps):
         vms = {migration.vm for migration in run.migrations if _crosses(migration, fault)}
         if vms:
             yield (
-                f"The {fault.kind} fault didn't slow down migrating {some_of(sorted(vms))}. To "
-                "test that, lower migration_network in the datacenter file."
+                f"the {fault.kind} fault didn't slow down migrating {some_of(sorted(vms))}; lower "
+                "migration_network in the datacenter file instead"
             )
 
 
 def moves_over_poor_links(question: Question) -> Iterator[str]:
-    """Yield a remark on each fault that would have slowed down the move of a volume."""
+    """Yield a clause on each fault that would have slowed down the move of a volume."""
     run = question.run
     began_s = [event.at_s for event in run.events if event.kind == COPYING]
     if not (began_s and question.limits_orders):
         return
     ended_s = max(order.ended_s or run.lasted_s for order in run.orders)
-    for fault in _slowing_faults(question, STORAGE):
+    for fault in _slowing_faults(question, STORAGE, 8 * move_bytes_s(question.site)):
         if fault.began_s < ended_s and fault.ended_s > min(began_s):
             yield (
-                f"The {fault.kind} fault didn't slow down the move; lower storage.move_rate "
-                "instead."
+                f"the {fault.kind} fault didn't slow down the copy; lower storage.move_rate instead"
             )
 
 
-def _slowing_faults(question: Question, plane: str) -> list[ObservedFault]:
-    """Return the faults of the run that lower the throughput of links on ``plane``."""
-    slowing = {fault.name for fault in question.faults if _lowers_throughput(fault.parameters)}
+def _slowing_faults(question: Question, plane: str, rate_bps: float) -> list[ObservedFault]:
+    """Return the faults on ``plane`` that slow a transfer at ``rate_bps`` down enough to matter."""
+    slowing = {it.name for it in question.faults if _matters(it.parameters, rate_bps, question)}
     return [it for it in question.run.faults if it.name in slowing and plane in it.planes]
 
 
-def _lowers_throughput(parameters: object) -> bool:
-    is_lossy = isinstance(parameters, LinkImpairment) and parameters.loss > 0
-    return is_lossy or isinstance(parameters, BandwidthLimit)
+def _matters(parameters: object, rate_bps: float, question: Question) -> bool:
+    if not isinstance(parameters, BandwidthLimit):
+        return isinstance(parameters, LinkImpairment) and parameters.loss > 0
+    factor = rate_bps / parameters.bandwidth_bps
+    if question.limits_orders:
+        return not question.condition.holds(factor * (question.finding.value or 0.0))
+    return factor > 1.0
 
 
 def _crosses(migration: ObservedMigration, fault: ObservedFault) -> bool:
