@@ -16,6 +16,7 @@ from fusion.availability.written_keys import (
 from fusion.settings.guest_defaults import DEMO_GUEST
 from fusion.settings.platforms import (
     ARRAY_BOOT_KEY,
+    ARRAY_TAKEOVER_KEY,
     TAKEOVER_KEY,
     default_of,
     default_s,
@@ -52,6 +53,7 @@ GUESSES = {
     "vrm.takeover": Guess(Manager().takeover_s, 60.0, 300.0),
     "guest_clusters.takeover": Guess(DEMO_TAKEOVER_S, 5.0, 60.0),
     ARRAY_BOOT_KEY: Guess(0.0, 120.0, 1800.0),
+    ARRAY_TAKEOVER_KEY: Guess(0.0, 4.0, 180.0),
     TAKEOVER_KEY: Guess(0.0, 1.0, 60.0),
 }
 
@@ -129,6 +131,7 @@ def _values(site: Datacenter) -> dict[str, dict[str, float]]:
         "vms.boot": {vm.spec.name: vm.spec.boot_s for vm in site.vms},
         "hosts.boot": {host.name: host.boot_s for host in site.hosts},
         ARRAY_BOOT_KEY: {it.name: it.boot_s for it in site.arrays if not it.on_hosts},
+        ARRAY_TAKEOVER_KEY: {it.name: it.takeover_s for it in site.arrays if it.standby},
         "vrm.takeover": {"": site.manager.takeover_s},
         "guest_clusters.takeover": {it.name: it.takeover_s for it in site.guest_clusters},
     }

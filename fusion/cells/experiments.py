@@ -14,6 +14,7 @@ from fusion.chaos.experiment.asked_vms import asked_vms
 from fusion.chaos.experiment.epilogue import longest_epilogue_s
 from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
+from fusion.chaos.experiment.rack_faults import with_arrays_of_racks
 from fusion.chaos.experiment.selection import Parties, candidates, led_group
 from fusion.chaos.experiment.spec import (
     ROLL_HOSTS,
@@ -84,7 +85,7 @@ def _smallest_part(
         needs.add_condition(condition)
     for role, names in (watched or {}).items():
         needs.add_cells(role, names)
-    for fault in experiment.faults:
+    for fault in with_arrays_of_racks(experiment.faults, datacenter):
         needs.add_fault(fault)
     for order in experiment.orders:
         needs.add_order(order)

@@ -21,6 +21,7 @@ NO_PLATFORM: Final = "none"
 DEFAULT_PLATFORM: Final = "fusioncompute"
 
 ARRAY_BOOT_KEY = "storage.arrays.boot"
+ARRAY_TAKEOVER_KEY = "storage.arrays.takeover"
 MEMORY_USED_KEY = "vms.memory_used"
 TAKEOVER_KEY = "services.needs.takeover"
 
@@ -78,6 +79,7 @@ TYPICAL: Mapping[str, Default] = {
     "vms.disk_timeout": Default("never", ASSUMED),
     "hosts.boot": Default("5m", _OUTAGE),
     ARRAY_BOOT_KEY: Default("5m", _OUTAGE),
+    ARRAY_TAKEOVER_KEY: Default("15s", f"{ASSUMED} from reports, which show seconds to 3 min"),
     "clusters.migration.stream": Default("15Gbit/s", f"{ASSUMED} from vMotion", unless="rate"),
     "clusters.migration.overhead": Default("5s", _TASK_LOGS),
     TAKEOVER_KEY: Default(

@@ -15,8 +15,15 @@ START = 1.0
 ANSWER_SHARE = 0.25
 
 
+def takeover_delay_s(takeover_s: float, *, interval_s: float) -> float:
+    """Return for how long a standby waits beyond the lease, to take over after ``takeover_s``."""
+    return max(takeover_s - PAIR_LEASE * interval_s, 0.0)
+
+
 def longest_gap_s(*, interval_s: float, renewal_s: float) -> float:
-    """Return the time from the loss of the active node until all hosts have renewed again."""
+    """Return the time from the loss of the active node until all hosts have renewed again,
+    if the standby takes over without a delay.
+    """
     return (PAIR_LEASE + START) * interval_s + ANSWER_SHARE * renewal_s
 
 

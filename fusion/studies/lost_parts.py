@@ -116,6 +116,9 @@ def _known(datacenter: Datacenter) -> dict[str, dict[str, LostPart]]:
         for kind, parts in by_kind.items()
     }
     arrays = datacenter.arrays
+    for array in (it for it in arrays if len(set(it.racks)) == 1):  # a pair needs only one node
+        if rack := known["rack"].get(array.racks[0]):
+            known["rack"][array.racks[0]] = replace(rack, disks=rack.disks | {array.name})
     stores = [store.name for array in arrays for store in array.datastores]
     known["array"] = {
         array.name: LostPart(f"array {array.name}", disks=frozenset({array.name}))

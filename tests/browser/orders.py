@@ -122,7 +122,7 @@ def dispatcher_of(
 ) -> tuple[RequestDispatcher, FaultRequests]:
     """Return what answers the page's orders in ``world``."""
     clock = SimpleNamespace(now=world.loop.time, sleep=asyncio.sleep)
-    faults = FaultRequests(service, clock, partial(_present, world))
+    faults = FaultRequests(service, clock, partial(_present, world), lambda: world.datacenter)
     return RequestDispatcher(connection_to(world, service), faults, _party_requests(world)), faults
 
 

@@ -74,7 +74,7 @@ def inject(
     rack: Annotated[
         str,
         typer.Option(
-            metavar="NAME", help="Target all hosts in this rack, or only those that match TARGET."
+            metavar="NAME", help="Target this whole rack, or only its hosts that match TARGET."
         ),
     ] = "",
     peer: Peers = None,
@@ -159,7 +159,7 @@ def inject(
 
     Example: fusion chaos inject host_crash cna-01 --for 2m
     """
-    from cluster.api.operations.faults import wanted_fault
+    from cluster.api.operations.faults import of_whole_rack, wanted_fault
     from cluster.cli.chaos import by_hand
 
     kind = kind_of(fault, "FAULT", "--rack NAME")
@@ -189,9 +189,12 @@ def inject(
                 f"--leader-of: can't be used with {'--rack' if rack else 'explicit targets'}"
             )
         targets = [by_hand.leader_target(datacenter, leader_of, kind)]
+    is_whole_rack = bool(rack) and not targets
     if rack:
         targets = by_hand.rack_targets(datacenter, rack, targets or (), kind)
     wanted = wanted_fault(kind, targets or [], lasts_s, given, option_of)
+    if is_whole_rack:
+        wanted = of_whole_rack(wanted)
     if forecast:
         from cluster.cli.chaos.forecast import show_forecast
 

@@ -14,7 +14,7 @@ from cluster.files.datacenter.expansion.platform_expansion import guest_fault_re
 from fusion.availability.guest_clusters.spec import DEMO_TAKEOVER_S, GuestClusterSpec
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.settings.guest_defaults import DEFAULT_PROFILE, guest_defaults
-from fusion.settings.platforms import ARRAY_BOOT_KEY, default_s
+from fusion.settings.platforms import ARRAY_BOOT_KEY, ARRAY_TAKEOVER_KEY, default_s
 from fusion.spec import ArraySpec, Datacenter, HostSpec, VmSpec
 
 
@@ -32,10 +32,13 @@ class ChosenValues:
         return self._chosen(f"hosts.{host.name}", {"boot": (host.boot_s, usual_s)})
 
     def of_array(self, array: ArraySpec) -> dict[str, Any]:
-        usual_s = default_s(self._platform, ARRAY_BOOT_KEY)
+        values = {"boot": (array.boot_s, default_s(self._platform, ARRAY_BOOT_KEY))}
+        if array.standby:
+            values["takeover"] = array.takeover_s, default_s(self._platform, ARRAY_TAKEOVER_KEY)
+        found = self._chosen(f"storage.arrays.{array.name}", values)
         if array.boot_s and array.boots_after_crash:  # which no default does
-            return {"boot": array.boot_s}
-        return self._chosen(f"storage.arrays.{array.name}", {"boot": (array.boot_s, usual_s)})
+            found["boot"] = array.boot_s
+        return found
 
     def of_guest_cluster(self, cluster: GuestClusterSpec) -> dict[str, Any]:
         usual_s = default_s(self._platform, "guest_clusters.takeover", DEMO_TAKEOVER_S)

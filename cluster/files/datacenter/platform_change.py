@@ -33,7 +33,7 @@ from fusion.hosts.chassis import with_separable_hosts
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.policy.memory_settings import memory_limit_share, ratio_of
 from fusion.settings.guest_defaults import DEFAULT_PROFILE, guest_defaults
-from fusion.settings.platforms import ARRAY_BOOT_KEY, default_s
+from fusion.settings.platforms import ARRAY_BOOT_KEY, ARRAY_TAKEOVER_KEY, default_s
 from fusion.settings.services import ServiceSpec
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter, HostSpec, PlannedVm, VmSpec
 
@@ -70,7 +70,10 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
         return replace(planned, spec=spec)
 
     def array(spec: ArraySpec) -> ArraySpec:
-        if spec.on_hosts or chosen.of_array(spec):
+        own = chosen.of_array(spec)
+        if spec.standby and "takeover" not in own:
+            spec = replace(spec, takeover_s=default_s(platform, ARRAY_TAKEOVER_KEY))
+        if spec.on_hosts or "boot" in own:
             return spec
         boot_s = default_s(platform, ARRAY_BOOT_KEY)
         return replace(spec, boot_s=boot_s, boots_after_crash=not boot_s)

@@ -199,4 +199,4 @@ class ArrayNodeActor(_NodeActor):
             return array
 
         names = array_node_names(spec)[setting.name]
-        self._start_node(setting, names, array_pair_times(datacenter), make_array)
+        self._start_node(setting, names, array_pair_times(spec, datacenter), make_array)

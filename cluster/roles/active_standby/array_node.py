@@ -16,7 +16,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.role import Endpoint
 from cluster.runtime.stores import Stores
 from fusion.spec import ArraySpec, Datacenter
-from fusion.storage.pairs import PAIR_INTERVAL, PAIR_LEASE
+from fusion.storage.pairs import PAIR_INTERVAL, PAIR_LEASE, takeover_delay_s
 
 
 def array_node_names(spec: ArraySpec) -> dict[str, NodeNames]:
@@ -27,10 +27,11 @@ def array_node_names(spec: ArraySpec) -> dict[str, NodeNames]:
     }
 
 
-def array_pair_times(datacenter: Datacenter) -> PairTimes:
-    """Return the times of the pairs of arrays in ``datacenter``."""
+def array_pair_times(spec: ArraySpec, datacenter: Datacenter) -> PairTimes:
+    """Return the times of the pair ``spec``."""
     interval_s = datacenter.heartbeat_interval_s
-    return PairTimes(lease_s=PAIR_LEASE * interval_s, interval_s=PAIR_INTERVAL * interval_s)
+    delay_s = takeover_delay_s(spec.takeover_s, interval_s=interval_s)
+    return PairTimes(PAIR_LEASE * interval_s, PAIR_INTERVAL * interval_s, delay_s)
 
 
 def held_array(

@@ -82,6 +82,13 @@ class PairTimes:
 
     lease_s: float
     interval_s: float
+    #: Time for which the standby waits beyond the lease before it takes over.
+    delay_s: float = 0.0
+
+    @property
+    def promise_s(self) -> float:
+        """Time for which a standby promises not to take over. It may outlast the lease."""
+        return self.lease_s + self.delay_s
 
     @staticmethod
     def of(datacenter: Datacenter) -> PairTimes:
@@ -229,10 +236,10 @@ class PairNode:
     async def run(self, serving: Callable[[], None]) -> None:
         """Serve until cancelled, as the active node or as the other one."""
         node_states = self._node_states = NodeStateStore.open(self._stores)
-        lease_s, now_s = self._times.lease_s, self._clock.now()
+        promise_s, now_s = self._times.promise_s, self._clock.now()
         has_store = self._has_store()
         node_states.set(
-            active_standby.restart(node_states.node_state, now_s, lease_s, has_store=has_store)
+            active_standby.restart(node_states.node_state, now_s, promise_s, has_store=has_store)
         )
         witness = self._witness = WitnessClient(
             self._names.pair,
@@ -243,13 +250,13 @@ class PairNode:
             interval_s=self._times.interval_s,
         )
         replica = self.replica = Replica(
-            self._names.store, self._stores, node_states, self._clock, lease_s
+            self._names.store, self._stores, node_states, self._clock, promise_s
         )
         service = NodeService(self.describe, self.release, self._ask_other, witness.read)
         server = await self._network.serve(
             self._names.node, lambda it: add_services(it, replica, service)
         )
-        asking = asyncio.ensure_future(witness.keep_asking(lease_s))
+        asking = asyncio.ensure_future(witness.keep_asking(self._times.lease_s))
         try:
             serving()
             while True:
@@ -281,13 +288,13 @@ class PairNode:
     async def _stand_aside(self, node_states: NodeStateStore) -> None:
         """Be silent after a failed write, until a standby has had the time to take over."""
         log.error("the node's disk is failing", node=self._names.node, error=self._disk_error)
-        lease_s = self._times.lease_s
+        promise_s = self._times.promise_s
         node_states.set(
             active_standby.restart(
-                node_states.node_state, self._clock.now(), lease_s, has_store=True
+                node_states.node_state, self._clock.now(), promise_s, has_store=True
             )
         )
-        await self._clock.sleep(lease_s + 2 * self._times.interval_s)
+        await self._clock.sleep(promise_s + 2 * self._times.interval_s)
 
     async def _check_store(self, node_states: NodeStateStore, witness: WitnessClient) -> None:
         """Give up the role if the stores are older than the pair's records, or may be."""

@@ -170,7 +170,7 @@ class SimulatedArrays:
         return SimulatedPair(
             list(array_node.array_node_names(spec).values()),
             witness,
-            array_node.array_pair_times(self._datacenter),
+            array_node.array_pair_times(spec, self._datacenter),
             make_process=self._make_process,
             make_role=make_held,
             changed=partial(self._changed, spec.name),

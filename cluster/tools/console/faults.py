@@ -8,22 +8,32 @@ from contextlib import suppress
 from glob import escape
 from typing import Any
 
-from cluster.api.operations.faults import shortfall, wanted_fault
+from cluster.api.operations.faults import of_whole_rack, shortfall, wanted_fault
 from cluster.runtime.clock import Clock
 from cluster.runtime.faults import FaultControl, StartedFault
 from cluster.runtime.log import Logger
 from cluster.telemetry.state_history.sections.faults import Faults as FaultTable
 from cluster.telemetry.state_history.sections.section import Patch
-from cluster.tools.console.documents import Key, one_of, request_of, several, text, values_of
+from cluster.tools.console.documents import (
+    Key,
+    one_of,
+    request_of,
+    several,
+    switch,
+    text,
+    values_of,
+)
 from cluster.tools.fault_forecast.present import Present
 from cluster.tools.fault_forecast.staying_down import is_calculable, staying_down
 from fusion.chaos.faults.kinds import ENDS, FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction
+from fusion.chaos.faults.racks import with_arrays_of_rack
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError, InvalidInput
 from fusion.health.faults import InjectedFault
 from fusion.health.vm_fates.words import format_staying_down
+from fusion.spec import Datacenter
 from fusion.units import parse_duration
 
 log = Logger(__name__)
@@ -42,8 +52,13 @@ class FaultRequests:
     """Starts, ends and lists faults for the page, and keeps their table."""
 
     def __init__(
-        self, service: FaultControl, clock: Clock, read_present: Callable[[], Awaitable[Present]]
+        self,
+        service: FaultControl,
+        clock: Clock,
+        read_present: Callable[[], Awaitable[Present]],
+        read_spec: Callable[[], Datacenter],
     ) -> None:
+        self._read_spec = read_spec
         self._read_present = read_present
         self._service = service
         self._clock = clock
@@ -77,18 +92,20 @@ class FaultRequests:
 
     async def reach(self, document: Json) -> Json:
         """Return whom a fault would hit and leave down, as far as that is known."""
-        wanted = _wanted(document)
+        wanted, *of_arrays = with_arrays_of_rack(_wanted(document), self._read_spec())
         fault = await self._service.plan(wanted)  # its mistakes are shown, unlike a silent VRM
         try:
             found = await self._service.reach(wanted)
+            behind = [await self._service.reach(crash) for crash in of_arrays]
         except FusionError:
             return {}
+        vms = dict.fromkeys(vm for each in (found, *behind) for vm in each.vms)
         return {
             "hosts": len(found.hosts),
-            "vms": len(found.vms),
-            "watched": len(found.watched),
-            "names": [*found.hosts, *found.vms][:MOST_NAMES],
-            "forecast": await self._forecast(fault, found.hosts),
+            "vms": len(vms),
+            "watched": len({vm for each in (found, *behind) for vm in each.watched}),
+            "names": [*found.hosts, *vms][:MOST_NAMES],
+            "forecast": "" if of_arrays else await self._forecast(fault, found.hosts),
         }
 
     async def _forecast(self, fault: Fault, hosts: Sequence[str]) -> str:
@@ -109,8 +126,7 @@ class FaultRequests:
         """Start a fault, and let it end after its time. A repeated request starts nothing."""
         request = request_of(document)
         if request not in self._starts:
-            start = self._service.start(_wanted(document), request)
-            self._starts[request] = asyncio.create_task(start)
+            self._starts[request] = asyncio.create_task(self._start(_wanted(document), request))
             if len(self._starts) > MOST_REQUESTS:
                 del self._starts[next(iter(self._starts))]
         try:
@@ -121,6 +137,13 @@ class FaultRequests:
         health = started.health
         is_complete = health.acting and not health.leaves_links_intact and not shortfall(started)
         return {"fault": started.name, "detail": "" if is_complete else health.detail}
+
+    async def _start(self, wanted: Fault, request: str) -> StartedFault:
+        wanted, *of_arrays = with_arrays_of_rack(wanted, self._read_spec())
+        started = await self._service.start(wanted, request)
+        for crash in of_arrays:
+            await self._service.start(crash)
+        return started
 
     async def end(self, document: Json) -> Json:
         """End a fault, whoever started it. It may be over already."""
@@ -160,6 +183,7 @@ def _wanted(document: Json) -> Fault:
     kind = _kind_of(document.pop("kind", None))
     keys = {
         "targets": Key(several(text)),
+        "whole_rack": Key(switch),
         "lasts": Key(parse_duration),
         "peers": Key(several(text)),
         "planes": Key(several(text)),
@@ -175,7 +199,9 @@ def _wanted(document: Json) -> Fault:
         values["peers"] = tuple(map(escape, values["peers"]))
     if "planes" in values:
         values["planes"] = tuple(values["planes"])
-    return wanted_fault(kind, [escape(name) for name in targets], lasts_s, values)
+    is_whole_rack = values.pop("whole_rack", False)
+    wanted = wanted_fault(kind, [escape(name) for name in targets], lasts_s, values)
+    return of_whole_rack(wanted) if is_whole_rack else wanted
 
 
 def _kind(kind: FaultKind) -> Json:

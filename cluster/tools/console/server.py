@@ -79,7 +79,9 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     datacenter, control = load_datacenter(folder), TimeControl(run)
     clock, everybody = clock_of(run), network_beside(run)
     connection = RemoteConnection(run, everybody)
-    faults = FaultRequests(fault_control(run, everybody), clock, lambda: read_running(run))
+    faults = FaultRequests(
+        fault_control(run, everybody), clock, lambda: read_running(run), connection.deployment.spec
+    )
     dispatcher = RequestDispatcher(
         connection, faults, TimeRequests(control), PartyRequests(connection)
     )

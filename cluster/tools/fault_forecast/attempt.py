@@ -39,6 +39,7 @@ from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.racks import with_arrays_of_rack
 from fusion.chaos.faults.schedule import Fault
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.health.accounts.waits import Wait
@@ -115,7 +116,9 @@ class Attempt:
             plan(f"earlier-{number}", each.fault, began_s - _age_s(each), began_s + each.left_s)
             for number, each in enumerate(self.faults, 1)
         ]
-        planned.append(plan(NAME, self.fault, began_s, self._healed_s(began_s)))
+        for number, part in enumerate(with_arrays_of_rack(self.fault, self.datacenter)):
+            name = f"{NAME}-{number}" if number else NAME
+            planned.append(plan(name, part, began_s, self._healed_s(began_s)))
         steps = tuple(each.before(began_s) for each in self.orders)
         name = self.datacenter.name
         return Experiment(
@@ -250,4 +253,5 @@ def _planned(parties: Parties, name: str, fault: Fault, from_s: float, to_s: flo
         parameters = replace(parameters, peers=())
     lasts_s = min(to_s, NEVER_S) - from_s if fault.has_duration else 0.0
     targets = Selector(names=fault.targets)
-    return PlannedFault(name, fault.kind, from_s, lasts_s, targets, peers, parameters)
+    planned = PlannedFault(name, fault.kind, from_s, lasts_s, targets, peers, parameters)
+    return replace(planned, is_power_cut=fault.is_power_cut)

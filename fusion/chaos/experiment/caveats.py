@@ -34,6 +34,8 @@ from fusion.chaos.experiment.open_questions import ANY_DOWNTIME
 from fusion.chaos.experiment.patient_clients import tolerated_waits
 from fusion.chaos.experiment.survivor_loads import overloaded_survivors
 from fusion.chaos.experiment.unknown_facts import remarks_on_unknowns
+from fusion.chaos.faults.kinds import PartyRole
+from fusion.chaos.faults.racks import outside_racks
 from fusion.settings.services import (
     ServiceGroup,
     groups_of,
@@ -41,6 +43,8 @@ from fusion.settings.services import (
 from fusion.spec import Datacenter
 from fusion.storage.data_copies import COPYING, USUAL_MOVE_BYTES_S
 from fusion.units import format_size
+
+_OF_ARRAYS = (PartyRole.ARRAY, PartyRole.ARRAY_NODE)
 
 
 def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
@@ -57,6 +61,7 @@ def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
     if verdict.judgement.is_success:
         assumed += (assumed_disk_timeout(each) for each in asked)
         assumed += (text for each in asked for text in _best_cases(each))
+        assumed += map(_arrays_outside_racks, asked)
         assumed += (text for each in asked for text in held_up_copies(each.condition, run))
         assumed += (return_before_data_loss(each.condition, run, site) for each in asked)
         gaps += (gap for omission in OMISSIONS for each in asked for gap in omission(each))
@@ -102,6 +107,18 @@ def _best_cases(question: Question) -> Iterator[str]:
     groups_by_service = (groups_of(name, site.services) for name in question.services)
     unordered = (unordered_boots([it.vms for it in own], run, site) for own in groups_by_service)
     yield next(filter(None, unordered), "")
+
+
+def _arrays_outside_racks(question: Question) -> str:
+    """Return a clause if a rack fails without an array, which a real room may well contain."""
+    if not any(it.targets.rack and it.kind.spec.keeps_hosts_off for it in question.faults):
+        return ""
+    site = question.site
+    if any(it.kind.spec.targets_only(*_OF_ARRAYS) for it in question.faults):
+        return ""
+    used = {array for spec in question.specs for array in site.arrays_of(spec)}
+    outside = [it.name for it in site.arrays if it.name in used and not (it.on_hosts or it.racks)]
+    return outside_racks(outside) if outside else ""
 
 
 def _asked_groups(asked: Sequence[Question], site: Datacenter) -> list[ServiceGroup]:

@@ -27,8 +27,7 @@ from fusion.policy.availability.restart_plan import RESTART_TIMEOUT_KEY, restart
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter, VmSpec
 from fusion.storage.load_boots import reads_to_boot
 
-#: Longest plausible takeover by the other node of an array, and delay by a boot storm.
-_LONGEST_TAKEOVER_S = 180.0
+#: Longest plausible delay by a boot storm.
 _LONGEST_STORM_S = 600.0
 
 #: Boots at a time that make a storm on any array, and the operations a second of a heavy boot.
@@ -44,8 +43,6 @@ def best_cases(question: Question) -> Iterator[str]:
     vms, run, site = question.specs, question.run, question.site
     used = {volume.array for vm in vms for volume in site.volumes_of(vm)}
     arrays = [array for array in site.arrays if array.name in used and not array.on_hosts]
-    if question.could_fail_after(_LONGEST_TAKEOVER_S):
-        yield from _quick_takeovers(arrays, run)
     if question.could_fail_after(_LONGEST_STORM_S):
         yield from _boots_without_reads(question.vms, arrays, run, site)
     yield from _unlimited_storage_waits(vms, run, site)
@@ -87,12 +84,6 @@ def array_returns_s(name: str, run: Run, site: Datacenter) -> float:
     if array is None or not faults or any(fault.to_the_end for fault in faults):
         return math.inf
     return max(fault.ended_s + _boot_after_s(array, fault) for fault in faults)
-
-
-def _quick_takeovers(arrays: Sequence[ArraySpec], run: Run) -> Iterator[str]:
-    taken_over = {wait.subject for wait in run.waits if wait.cause is WaitCause.ARRAY_TAKEOVER}
-    for name in (array.name for array in arrays if array.name in taken_over):
-        yield f"takeover in array {name} takes seconds; real controllers can take minutes"
 
 
 def _boots_without_reads(
@@ -168,7 +159,7 @@ def _boots(run: Run) -> list[Wait]:
 
 def _boot_after_s(array: ArraySpec, fault: ObservedFault) -> float:
     spec = spec_of(fault.kind)
-    is_power_cut = spec.extent is Extent.SITE
+    is_power_cut = spec.extent is Extent.SITE or fault.is_power_cut
     return array.boot_after_s(is_power_cut=is_power_cut) if is_power_cut or spec.kills_server else 0
 
 

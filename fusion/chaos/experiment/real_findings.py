@@ -50,7 +50,7 @@ def with_election(finding: Finding, run: Run, site: Datacenter) -> Finding:
     if FIGURES[condition.figure].unit == "s":
         possible = f"or up to {format_measured(condition.bound - worst.spare_s, condition)}"
     else:
-        possible = f"with {format_seconds(worst.election.lost_s)} more downtime"
+        possible = f"not counting {format_seconds(worst.election.lost_s)} more downtime"
     sentence = finding.sentence.replace(" (expected", f", {possible} {if_master} (expected", 1)
     return replace(finding, judgement=judgement, sentence=sentence)
 

@@ -122,6 +122,7 @@ class PlannedFault:
     peers: Selector | None = None  # other ends of a fault of links
     parameters: Parameters = None  # peers are resolved when it begins
     to_the_end: bool = False  # it is only healed when the results have been read
+    is_power_cut: bool = False  # see ``Fault.is_power_cut``
 
     @property
     def is_timed(self) -> bool:

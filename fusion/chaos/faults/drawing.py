@@ -21,6 +21,7 @@ from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import ClockOffset, Direction, LinkFault
 from fusion.chaos.faults.party_names import VRM_NODES
 from fusion.chaos.faults.plan import OF_HOSTS, Between, FaultPlan, Recurrence
+from fusion.chaos.faults.racks import with_arrays_of_rack
 from fusion.chaos.faults.schedule import Fault, Schedule, in_order
 from fusion.chaos.faults.uplinks import physical_switches_of, uplinks_of
 from fusion.errors import InvalidInput
@@ -59,6 +60,7 @@ def draw(plan: FaultPlan, datacenter: Datacenter, for_s: float, seed: int) -> Sc
 class _Drawing:
     def __init__(self, plan: FaultPlan, datacenter: Datacenter, end_s: float, seed: int) -> None:
         self._plan = plan
+        self._datacenter = datacenter
         self._end_s = end_s
         self._rack_of = {host.name: host.rack for host in datacenter.hosts}
         self._ring = _Ring(list(self._rack_of))
@@ -103,19 +105,22 @@ class _Drawing:
                 if isinstance(statistics.parameters, LinkFault):
                     yield from self._of_links(kind, target, statistics, episode)
                 else:
-                    yield self._alone(kind, target, statistics, episode)
+                    fault = self._alone(kind, target, statistics, episode)
+                    yield from with_arrays_of_rack(fault, self._datacenter)
 
     def _alone(
         self, kind: FaultKind, target: str, statistics: Recurrence, episode: _Episode
     ) -> Fault:
         """Return a fault of ``target``, or of the whole rack of a host."""
         chance = episode.chances[0]
-        targets = self._rack(target) if chance < statistics.rack_share else (target,)
+        is_of_rack = chance < statistics.rack_share
+        targets = self._rack(target) if is_of_rack else (target,)
         parameters = statistics.parameters
         if isinstance(parameters, ClockOffset):
             parameters = ClockOffset(offset_s=parameters.offset_s * (1 if chance < 0.5 else -1))
         is_timed = kind.spec.can_be_timed and statistics.lasts is not None
-        return Fault(kind, episode.at_s, episode.lasts_s, targets, parameters, is_timed=is_timed)
+        fault = Fault(kind, episode.at_s, episode.lasts_s, targets, parameters, is_timed=is_timed)
+        return replace(fault, is_power_cut=is_of_rack and kind is FaultKind.HOST_CRASH)
 
     def _of_links(
         self, kind: FaultKind, host: str, statistics: Recurrence, episode: _Episode

@@ -25,7 +25,8 @@ class Fault:
     parameters: Parameters = None
     to_the_end: bool = False
     is_timed: bool = False  # only for kinds that ``can_be_timed``
-    is_power_cut: bool = False  # only for crashes of arrays that are part of the loss of a site
+    #: Whether its targets crash because their site or their rack loses power.
+    is_power_cut: bool = False
 
     @property
     def has_duration(self) -> bool:

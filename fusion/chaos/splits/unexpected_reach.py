@@ -114,8 +114,8 @@ def _to_stretched_arrays(fault: Fault, links: LinkFault, datacenter: Datacenter)
         unnamed = [node for node in array.nodes if node not in ends]
         if unnamed and array.name not in ends:
             yield (
-                f"both sides can still reach {' and '.join(unnamed)} (array nodes aren't assigned "
-                "to racks; list each with its hosts in targets or peers)"
+                f"both sides can still reach {' and '.join(unnamed)} (give the array a rack for "
+                "each node, or list each with its hosts in targets or peers)"
             )
 
 

@@ -18,7 +18,8 @@ def many(count, **keys):
 
 NODE_DIES = {"kind": "array_node_crash", "at": 10, "targets": "nas-a"}
 COLD_ARRAY = with_array(vm("app"))
-ARRAY_BOOT, TAKEOVER, STORM = "storage.arrays.boot 5m", "real controllers", "without reading from"
+ARRAY_BOOT, TAKEOVER = "storage.arrays.boot 5m", "storage.arrays.takeover 15s"
+STORM = "without reading from"
 PATIENT = "may give up"
 
 #: The datacenter, its fault, the limit of downtime, a remark, and whether it is made.

@@ -212,19 +212,21 @@ def test_a_gauge_of_cpu_load_names_the_busiest_host(tmp_path):
 
 
 @pytest.mark.parametrize("has_scheduler", [False, True])
-def test_a_lack_of_cpu_delays_answers_or_is_said_to_be_untested(tmp_path, has_scheduler):
+def test_a_lack_of_cpu_delays_answers_or_leaves_the_verdict_open(tmp_path, has_scheduler):
     hosts = {"hosts": [HOSTS | {"scheduler": {"time_slice": "30ms"}}]} if has_scheduler else {}
     limit = ["latency_p95_s <= 50ms"]
     evidence = simulate(tmp_path, BUSY | CLIENT | hosts, [THROTTLE], 10, expectations=limit)
     assert causes(evidence) == [[("host-cpu", "h1")] if has_scheduler else []]
-    assert any("db ran short of CPU" in each.text for each in evidence.caveats) != has_scheduler
+    assert evidence.verdict.judgement == ("fail" if has_scheduler else "inconclusive")
+    assert ("set 'scheduler: true'" in evidence.verdict.why) != has_scheduler
 
 
-def test_a_starved_receiver_of_traffic_is_said_to_be_untested(tmp_path):
+def test_a_starved_receiver_of_traffic_leaves_the_verdict_open(tmp_path):
     traffic = {"traffic": [{"name": "sql", "from": "far", "to": "db", "every": "500ms"}]}
     quick = [always("traffic_latency_p95_s <= 50ms")]
     evidence = simulate(tmp_path, BUSY | traffic, [THROTTLE], 10, hypotheses=quick)
-    assert any("db ran short of CPU" in each.text for each in evidence.caveats)
+    assert evidence.verdict.judgement == "inconclusive"
+    assert "db ran short of CPU" in evidence.verdict.why
 
 
 def test_a_busy_host_is_not_blamed_for_a_slow_link(tmp_path):

@@ -1,4 +1,4 @@
-"""A pass says where a real link would have held up a disk load, a copy or a migration."""
+"""A pass stays open where a real link would have held up a disk load, a copy or a migration."""
 
 import pytest
 
@@ -8,16 +8,21 @@ from tests.support.experiments.lab_experiments import CLIENT, db_with, fault, si
 WRITER = CLIENT | db_with(disk={"iops": 100, "rate": "1MiB/s", "reads": "0%"})
 
 
-def remarks_of(evidence):
-    assert evidence.verdict.judgement == "pass"
-    return " ".join(each.text for each in evidence.caveats)
+def doubt_of(evidence):
+    assert evidence.verdict.judgement in ("pass", "inconclusive")
+    return evidence.verdict.why if evidence.verdict.judgement == "inconclusive" else ""
+
+
+def is_left_open_by(words, evidence):
+    assert words in doubt_of(evidence) or not doubt_of(evidence)
+    return bool(doubt_of(evidence))
 
 
 @pytest.mark.parametrize(("bandwidth", "is_said"), [("8Mbit/s", True), ("9Mbit/s", False)])
 def test_a_narrow_storage_link(tmp_path, bandwidth, is_said):
     narrow = fault("bandwidth", 1, bandwidth=bandwidth, planes=["storage"])
     evidence = simulate(tmp_path, WRITER, [narrow], 5, expectations=["latency_p95_s <= 50ms"])
-    assert ("don't use link bandwidth" in remarks_of(evidence)) == is_said
+    assert is_left_open_by("use no link bandwidth", evidence) == is_said
 
 
 @pytest.mark.parametrize(("loss", "is_said"), [("1%", True), ("0.5%", False)])
@@ -29,7 +34,7 @@ def test_a_lossy_line(tmp_path, loss, is_said):
     young = {"that": "copy_age_s <= 1m", "when": "continuous"}
     burst = fault("load_burst", 1, "db", percent=10)
     evidence = simulate(tmp_path, WRITER | sites, [burst], 40, hypotheses=[young])
-    assert ("A real TCP connection" in remarks_of(evidence)) == is_said
+    assert is_left_open_by("real replication gets", evidence) == is_said
 
 
 @pytest.mark.parametrize(("host", "is_said"), [("h2", True), ("h3", False)])
@@ -40,4 +45,4 @@ def test_a_migration_over_a_lossy_link(tmp_path, host, is_said):
         "expectations": ["orders_s <= 1m"],
     }
     evidence = simulate(tmp_path, {}, [lossy], 15, **keys)
-    assert ("slow down migrating db" in remarks_of(evidence)) == is_said
+    assert is_left_open_by("slow down migrating db", evidence) == is_said

@@ -76,19 +76,6 @@ def test_a_pass_names_the_waits_under_flapping_links(tmp_path, down, is_said):
     assert any("clients.time_limit" in each.text for each in evidence.caveats) == is_said
 
 
-@pytest.mark.parametrize(
-    ("kind", "target", "is_said"), [("guest_crash", "cvm", True), ("host_crash", "h2", False)]
-)
-def test_a_pass_says_that_a_pool_needs_no_controller(tmp_path, kind, target, is_said):
-    file = lab(pool(stall="2s"), vms=[1])
-    controller = {"name": "cvm", "vcpus": 1, "memory": "1GiB", "pinned_to": "h2"}
-    file["vms"].append(controller | {"belongs_to_host": True})
-    faults = [{"kind": kind, "targets": target, "at": 1}]
-    evidence = simulate(tmp_path, file, faults, 15, expectations=["service_lost_s <= 10s"])
-    assert evidence.verdict.judgement == "pass"
-    assert any("doesn't depend on cvm" in each.text for each in evidence.caveats) == is_said
-
-
 def test_a_cut_follows_a_switchover():
     with Datacenter.simulate(lab(ARRAY_PAIR)) as dc:
         start(dc, between("h1 / san-1-a"))

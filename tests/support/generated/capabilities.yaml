@@ -454,6 +454,17 @@ array-pairs:
     - {fault: array_node_loss, target: *array-node}
   orders: [[array switch san-1]]
 
+array-takeovers:
+  share: 0.03
+  needs: [array-pairs]
+  file: {storage: {arrays: [{name: san-1, takeover: !one [5s, 15s], rack: !one [r1, [r1, r2]]}]}}
+  faults: [{fault: array_node_crash, target: san-1-a}]
+
+array-racks:
+  share: 0.06
+  not_with: [array-takeovers]
+  file: {storage: {arrays: [{name: san-1, rack: !one [r1, r2]}]}}
+
 disk-loads:
   not_with: [skipping]
   file:

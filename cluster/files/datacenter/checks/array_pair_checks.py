@@ -1,4 +1,4 @@
-"""Rules for arrays with a standby: names of their nodes, and leases that outlast a takeover."""
+"""Rules for the nodes of arrays: their names and racks, and leases that outlast a takeover."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes
 from cluster.files.datacenter.expansion.storage_expansion import array, lease_and_renewal_s
+from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.runtime.parties import VRM_NODES
 from fusion.storage.pairs import least_lease_s, longest_gap_s
@@ -24,7 +25,14 @@ def check_array_pairs(
     owners = {node: f"array {spec.name}" for spec in arrays.values() for node in spec.nodes}
     if owners:
         _check_lease(file, mistakes)
+    racks = list(dict.fromkeys(plan.group.rack for plan in hosts))
     for place, spec in arrays.items():
+        for rack in dict.fromkeys(it for it in spec.racks if hosts and it not in racks):
+            hint = did_you_mean(rack, racks, "available")
+            mistakes.add(f"{place}.rack", f"no host is in rack {rack!r}; {hint}")
+        if not spec.standby and (spec.takeover_s or spec.racks[1:]):
+            key = "takeover" if spec.takeover_s else "rack"
+            mistakes.add(f"{place}.{key}", "needs a second node; set standby: true")
         if spec.standby and reserved.fullmatch(spec.name):
             mistakes.add(
                 f"{place}.name",

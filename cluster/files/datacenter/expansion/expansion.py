@@ -50,7 +50,6 @@ from fusion.settings.gpus import HostGpus
 from fusion.settings.guest_defaults import guest_defaults
 from fusion.settings.hot_plug import GuestSystem
 from fusion.settings.numa import HostNuma, VmNuma
-from fusion.settings.platforms import ARRAY_BOOT_KEY, default_s
 from fusion.settings.services import ServiceSpec
 from fusion.settings.traffic import Traffic
 from fusion.settings.vnics import VnicKind
@@ -88,7 +87,7 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
         detector=spec.DetectorSpec(
             kind=spec.DetectorKind(file.heartbeat.detector), phi=file.heartbeat.phi
         ),
-        arrays=arrays(file.storage, hosts, default_s(file.platform, ARRAY_BOOT_KEY)),
+        arrays=arrays(file.storage, hosts, file.platform),
         lease_s=lease_s,
         renewal_s=renewal_s,
         move_bytes_s=file.storage.move_rate or 0.0,

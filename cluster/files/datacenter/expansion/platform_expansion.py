@@ -32,6 +32,7 @@ from fusion.availability.written_keys import takeover_key
 from fusion.settings.guest_faults import GuestFaultResponse
 from fusion.settings.platforms import (
     ARRAY_BOOT_KEY,
+    ARRAY_TAKEOVER_KEY,
     MEMORY_USED_KEY,
     PLATFORMS,
     TAKEOVER_KEY,
@@ -41,7 +42,7 @@ from fusion.settings.platforms import (
 )
 
 #: Keys whose defaults mean something else than the same value in a file. Expansions apply these.
-_NOT_FILLED_IN = (ARRAY_BOOT_KEY, MEMORY_USED_KEY, TAKEOVER_KEY)
+_NOT_FILLED_IN = (ARRAY_BOOT_KEY, ARRAY_TAKEOVER_KEY, MEMORY_USED_KEY, TAKEOVER_KEY)
 
 
 def with_platform(file: DatacenterFile) -> DatacenterFile:

@@ -207,7 +207,7 @@ def _example_of_storage(value: object) -> str:
     if found := re.search("ceph|rbd|vsan", _SHORT.repr(value).lower()):
         pools = EXAMPLES["storage.pools"].replace("ceph", "vsan" if found[0] == "vsan" else "ceph")
         return f"; for example, storage: {{pools: {pools}}} (disks is the raw space per host)"
-    return f"{_example(('storage',), EXAMPLES)} (a SAN or NAS is an array, and isn't in a rack)"
+    return f"{_example(('storage',), EXAMPLES)} (a SAN or NAS is an array)"
 
 
 def _is_by_names(entries: dict[object, object]) -> bool:

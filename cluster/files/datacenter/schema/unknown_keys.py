@@ -158,7 +158,7 @@ _ADVICE = {
     ),
     **dict.fromkeys(
         ("storage.rack", "storage.room", "storage.zone"),
-        "only hosts are in racks; to lose an array along with its room, add an array_crash fault",
+        "set the rack in each storage.arrays entry, such as rack: r1",
     ),
     **dict.fromkeys(
         ("storage.pools.rack", "storage.pools.room", "storage.pools.zone"),

@@ -157,6 +157,7 @@ def _power_class(host: spec.HostSpec) -> str:
 def storage_entry(state: spec.Datacenter, chosen: ChosenValues) -> Tree:
     allocated = allocated_at_launch(state)
     arrays, pools, local = [], [], []
+    racks = {host.rack for host in state.hosts}
     for array in state.arrays:
         stores = []
         for store in array.datastores:
@@ -170,18 +171,20 @@ def storage_entry(state: spec.Datacenter, chosen: ChosenValues) -> Tree:
             else:
                 pools.append(_pool(array, store, used_bytes))
         if stores:
-            arrays.append(_array(array, stores) | chosen.of_array(array))
+            arrays.append(_array(array, stores, racks) | chosen.of_array(array))
     move_rate = state.move_bytes_s or None
     entry = written(storage_schema.Storage, arrays=arrays, pools=pools, local=local)
     return entry | written(storage_schema.Storage, move_rate=move_rate)
 
 
-def _array(array: spec.ArraySpec, datastores: list[Tree]) -> Tree:
+def _array(array: spec.ArraySpec, datastores: list[Tree], host_racks: set[str]) -> Tree:
+    is_implied = len(host_racks) == 1 or not host_racks.issuperset(array.racks)
     return {"name": array.name} | written(
         storage_schema.Array,
         iops=array.iops,
         service_time=array.service_s,
         standby=array.standby or None,
+        rack=[] if is_implied else list(array.racks),
         devices=[{"name": each.name, "size": each.size_bytes} for each in array.devices],
         datastores=datastores,
     )

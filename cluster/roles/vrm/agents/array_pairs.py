@@ -17,9 +17,9 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.policy.active_standby import ACTIVE, PairRole
 from fusion.spec import ArraySpec
-from fusion.storage.pairs import PAIR_INTERVAL, PAIR_LEASE
+from fusion.storage.pairs import PAIR_INTERVAL, PAIR_LEASE, takeover_delay_s
 
-#: Heartbeat intervals from the failure of an active node to the takeover, at most.
+#: Heartbeat intervals from the failure of an active node to the takeover, without its delay.
 _TAKEOVER = PAIR_LEASE + 2 * PAIR_INTERVAL
 
 
@@ -71,17 +71,17 @@ class ArrayPairWatch:
         term = max(role.term for role in roles)
         for role in roles:
             if role.role in ACTIVE and role.term == term:
-                self._note_switchover(array.name, role.last_switchover)
+                self._note_switchover(array, role.last_switchover)
                 if role.role == PairRole.PAIRED:
                     self._alone.discard(array.name)
                 else:
                     self._alone.add(array.name)
 
-    def _note_switchover(self, array: str, last: replicas_pb2.Switchover) -> None:
+    def _note_switchover(self, spec: ArraySpec, last: replicas_pb2.Switchover) -> None:
         """Report switchovers once. Their numbers are stored, for the VRM may have been on the
         machine that was lost.
         """
-        events = self._core.events
+        events, array, interval_s = self._core.events, spec.name, self._core.interval_s
         with self._core.store.transaction():
             if self._has_risen(f"takeovers of {array}", last.total - last.total_planned):
                 text = (
@@ -89,7 +89,8 @@ class ArrayPairWatch:
                     "responding"
                 )
                 events.emit(Severity.WARNING, "array.takeover", text, about=array)
-                from_s = last.at_s - _TAKEOVER * self._core.interval_s
+                delay_s = takeover_delay_s(spec.takeover_s, interval_s=interval_s)
+                from_s = last.at_s - _TAKEOVER * interval_s - delay_s
                 self._core.waits.add(
                     Wait("", WaitCause.ARRAY_TAKEOVER, array, from_s, last.at_s, last.at_s)
                 )

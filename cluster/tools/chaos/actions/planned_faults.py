@@ -15,6 +15,7 @@ import numpy as np
 
 from cluster.tools.chaos.file.contradictions import excludes
 from fusion.base.seeds import generator
+from fusion.chaos.experiment.rack_faults import with_arrays_of_racks
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.drawing import draw
@@ -26,14 +27,15 @@ from fusion.spec import Datacenter
 
 def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[PlannedFault, ...]:
     """Return the faults of ``experiment``, with random ones from its seed if it wants them."""
+    written = tuple(with_arrays_of_racks(experiment.faults, datacenter))
     if not experiment.random_faults:
-        return experiment.faults
+        return written
     statistics = datacenter.faults or random_plan()
     drawn = draw(statistics, datacenter, experiment.duration_s, experiment.seed)
     taken_names = {fault.name for fault in experiment.faults}
     free_names = (name for k in count(1) if (name := f"random-{k}") not in taken_names)
     random = map(as_planned, drawn, free_names)
-    return (*experiment.faults, *_without_conflicts(random, Parties.of(datacenter)))
+    return (*written, *_without_conflicts(random, Parties.of(datacenter)))
 
 
 def as_planned(fault: Fault, name: str) -> PlannedFault:
@@ -50,6 +52,7 @@ def as_planned(fault: Fault, name: str) -> PlannedFault:
         targets=Selector(names=fault.targets),
         peers=peers,
         parameters=parameters,
+        is_power_cut=fault.is_power_cut,
     )
 
 

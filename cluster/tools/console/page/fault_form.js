@@ -57,6 +57,7 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
   const duration = takesDuration ? draft[durationField] ?? "" : "";
   /** @type {{ [key: string]: any }} */
   const wanted = { kind: kind.kind, targets, ...draft.values, lasts: duration, ...(kind.links ? links() : {}) };
+  if (rack) wanted.whole_rack = true;
   for (const [key, value] of Object.entries(wanted)) if (value === "") delete wanted[key];
   const { found: reach, refusal: wrong } = answers.get(page, { do: "fault.reach", ...wanted }, 15_000), does = wordsOf(kind).choice,
     name = rack ? `rack ${thing.name}` : called(thing.name);

@@ -12,6 +12,7 @@ from cluster.tools.survey.analysis.failures import DISKS, Failure, Part
 from cluster.tools.survey.analysis.impact import ImpactModel, Room
 from cluster.tools.survey.analysis.side_effects import armed_hosts, standby_hosts
 from cluster.tools.survey.analysis.vm_signs import VmSigns, digest
+from fusion.chaos.faults.racks import crashes_in
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter
 
@@ -105,7 +106,9 @@ class Equality:
             room = self._homeless(dead), self.room.overfills(dead)
             others = self._sign_of_others(part, dead)
             content = sorted(self._new_content(part).values())
-            return digest((bare, content, room, others, self._needed_on(part)))
+            rack = part.name if part.role == "rack" else ""
+            arrays = [name for _, name in crashes_in(rack, self._impact.datacenter.arrays)]
+            return digest((bare, content, room, others, self._needed_on(part), arrays))
         if part in self._plain:
             users = sum(vm not in self._vms for vm in self._impact.running_on(part, self.room))
             content = sorted(self._new_content(part).values())

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
+from itertools import starmap
 
 from fusion.base.names import some_of
 from fusion.chaos.experiment.selection import Parties
@@ -11,6 +12,7 @@ from fusion.chaos.experiment.spec import PlannedFault, Selector
 from fusion.chaos.faults.kinds import FaultKind as Kind
 from fusion.chaos.faults.kinds import PartyRole
 from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, Parameters, WrongVlan
+from fusion.chaos.faults.racks import crashes_in
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.unexpected_reach import further_hosts
 from fusion.hosts.chassis import sharing_of
@@ -62,6 +64,7 @@ class Failure:
     parameters: Parameters = None
     peers: Selector | None = None  # other ends of links; None: all but the targets
     further_hosts: tuple[str, ...] = ()  # affected because they share a process with the part
+    arrays: tuple[Failure, ...] = ()  # deaths of the arrays and array nodes in a rack
 
     def __str__(self) -> str:
         further = f" (with {some_of(self.further_hosts)})" if self.further_hosts else ""
@@ -155,18 +158,28 @@ def host_death(host: str) -> Failure:
     return Failure(Part("host", host), "dies", Kind.HOST_CRASH, Selector(names=(host,)))
 
 
+def _array_death(kind: Kind, name: str) -> Failure:
+    role = "array" if kind is Kind.ARRAY_CRASH else "array node"
+    return Failure(Part(role, name), "dies", kind, Selector(names=(name,)))
+
+
+def with_arrays(failures: Iterable[Failure]) -> list[Failure]:
+    """Return ``failures``, and the deaths of the arrays in the racks among them."""
+    return [each for failure in failures for each in (failure, *failure.arrays)]
+
+
 def _deaths(datacenter: Datacenter) -> Iterator[Failure]:
     for host in datacenter.hosts:
         yield host_death(host.name)
     for rack in dict.fromkeys(host.rack for host in datacenter.hosts):
-        yield Failure(Part("rack", rack), "loses power", Kind.HOST_CRASH, Selector(rack=rack))
+        arrays = tuple(starmap(_array_death, crashes_in(rack, datacenter.arrays)))
+        part, whole = Part("rack", rack), Selector(rack=rack)
+        yield Failure(part, "loses power", Kind.HOST_CRASH, whole, arrays=arrays)
     for array in datacenter.arrays:
         for node in array.nodes:
-            one = Selector(names=(node,))
-            yield Failure(Part("array node", node), "dies", Kind.ARRAY_NODE_CRASH, one)
+            yield _array_death(Kind.ARRAY_NODE_CRASH, node)
         if not (array.standby or array.on_hosts):
-            one = Selector(names=(array.name,))
-            yield Failure(Part("array", array.name), "dies", Kind.ARRAY_CRASH, one)
+            yield _array_death(Kind.ARRAY_CRASH, array.name)
     yield Failure(Part("VRM"), "dies", Kind.VRM_CRASH, Selector(role="vrm"))
     for name in datacenter.hosts_with_disks if has_disk_losses(datacenter) else ():
         yield Failure(Part(DISKS, name), "are lost", Kind.DISK_LOSS, Selector(names=(name,)))

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from cluster.tools.survey.analysis.failures import SITE, Failure, Part
+from cluster.tools.survey.analysis.failures import SITE, Failure, Part, with_arrays
 from cluster.tools.survey.analysis.pools import Pools
 from cluster.tools.survey.analysis.restarts import Restarts
 from cluster.tools.survey.analysis.side_effects import stranded
@@ -171,6 +171,8 @@ class ImpactModel:
 
     def carries(self, failure: Failure, vm: str, placement: Mapping[str, str]) -> bool:
         """Return whether ``vm`` stands on the part that fails."""
+        if any(self.carries(array, vm, placement) for array in failure.arrays):
+            return True
         if failure.part.role == "array":
             return failure.part.name in self.specs[vm].arrays
         if failure.part.role == "datastore":
@@ -179,7 +181,7 @@ class ImpactModel:
 
     def pairs_stopped(self, failures: Collection[Failure]) -> set[str]:
         """Return the arrays of which ``failures`` stop both nodes."""
-        dead = {each.part.name for each in failures if each.part.role == "array node"}
+        dead = {each.part.name for each in with_arrays(failures) if each.part.role == "array node"}
         arrays = self.datacenter.arrays
         return {array.name for array in arrays if array.standby and dead.issuperset(array.nodes)}
 
@@ -188,7 +190,7 @@ class ImpactModel:
         and so many hosts are left that restarts do not meet.
         """
         ours, theirs = self.hosts_of(first), self.hosts_of(second)
-        if self.pools.hosts & (ours | theirs):
+        if self.pools.hosts & (ours | theirs) or first.arrays or second.arrays:
             return False
         vms = [room.vms_on(hosts) for hosts in (ours, theirs)]
         manages = any(vm in each for vm in self.datacenter.manager.vms for each in vms)
@@ -212,7 +214,7 @@ class ImpactModel:
         """Return how much worse both look than each alone: services that lose too many VMs at once,
         and those whose VMs find no room. ``alone`` find none after one of the failures.
         """
-        hit = self.running_on(second.part, room)
+        hit = {vm for each in with_arrays([second]) for vm in self.running_on(each.part, room)}
         dead = self.hosts_of(first) | self.hosts_of(second)
         both = self.pools.blocked(dead)
         for array in self.pairs_stopped((first, second)):

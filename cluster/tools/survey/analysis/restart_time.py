@@ -62,4 +62,5 @@ def longest_restart_s(datacenter: Datacenter, placement: Mapping[str, str]) -> f
     waits_s = max(returns_s, isolation_delay_s(datacenter), storage_delay_s(datacenter))
     # Pools stall once more for hosts that are reset, and when their quorum returns.
     restarted_s = longest_s + waits_s + ha_delay_s(datacenter)
-    return max(restarted_s, reset_s(datacenter)) + stall_s(datacenter) + MARGIN_S
+    takeover_s = max((array.takeover_s for array in datacenter.arrays), default=0.0)
+    return max(restarted_s, reset_s(datacenter)) + takeover_s + stall_s(datacenter) + MARGIN_S

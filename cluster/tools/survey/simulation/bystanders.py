@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from cluster.roles.vm_locations import VmLocation
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.simulated.steady_periods import busy_arrays
-from cluster.tools.survey.analysis.failures import Failure
+from cluster.tools.survey.analysis.failures import Failure, with_arrays
 from cluster.tools.survey.analysis.harm import Case
 from cluster.tools.survey.analysis.side_effects import affected_hosts, also_concerned, may_swap
 from fusion.chaos.experiment.shortcut_errors import PROMPT
@@ -41,7 +41,7 @@ class Bystanders:
         self.rough = rough
         self._world = world
         datacenter = world.datacenter
-        failures = [failure for _, failure in case.failures]
+        failures = with_arrays(failure for _, failure in case.failures)
         affected = _hosts_affected_by(datacenter, failures)
         #: Arrays that die during the trial.
         self._dying = {

@@ -122,7 +122,9 @@ class Estate:
             roles, parties = failure.kind.spec.targets, self._reach.parties
             # Failures of links may target any party, but those of a survey only target hosts.
             targets = candidates(failure.targets, roles[:1], parties)
-            self._reached[failure] = self._reach.cells_with(roles[0], targets)
+            cells = {*self._reach.cells_with(roles[0], targets)}
+            cells.update(cell for each in failure.arrays for cell in self.cells_reached(each))
+            self._reached[failure] = tuple(cell for cell in self.cells if cell in cells)
         return self._reached[failure]
 
     def cases_of_cells(self, case: Case) -> Iterator[CellCase]:
@@ -140,8 +142,8 @@ class Estate:
         if failure.part.role != "rack":
             return failure
         hosts = self.worlds[cell].loaded.datacenter.hosts
-        first, *others = (host.name for host in hosts if host.rack == failure.part.name)
-        return failure if others else host_death(first)
+        inside = [host.name for host in hosts if host.rack == failure.part.name]
+        return failure if failure.arrays or inside[1:] else host_death(inside[0])
 
     def work_for(self, requests: Iterable[CellRequest]) -> CellTrials:
         """Return the work of a campaign with these ``requests``.

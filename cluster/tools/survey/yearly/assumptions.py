@@ -15,6 +15,7 @@ from cluster.tools.survey.yearly.omissions import shrinking_clusters
 from fusion.availability.timers import timers_of
 from fusion.base.names import capitalised, format_names, some_of
 from fusion.chaos.experiment.formatting import format_count
+from fusion.chaos.faults.racks import outside_racks
 from fusion.chaos.faults.uplinks import physical_switches_of
 from fusion.networks.gateway import top_switches
 from fusion.policy.balancing.estimates import sampled_every_s
@@ -198,6 +199,8 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
         yield (
             "All hosts are assumed to be in one rack because the file doesn't specify a second one."
         )
+    if outside := [it.name for it in datacenter.arrays if not (it.on_hosts or it.racks)]:
+        yield _sentence(outside_racks(outside))
     has_one_array = len(datacenter.arrays) == 1 and not datacenter.pools
     if has_one_array and not datacenter.arrays[0].standby and UnknownKind.ARRAY not in stated:
         yield (

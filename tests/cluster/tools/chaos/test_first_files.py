@@ -295,7 +295,7 @@ def test_the_loss_of_a_rack_says_that_arrays_were_spared(more, tmp_path):
     faults = [{"kind": "host_crash", "targets": {"rack": "room-a"}}, *more]
     _, output = fusion("chaos", "run", written(tmp_path, faults=faults, duration="20s", **PASSES))
     assert "host_crash on esx-1" in output
-    assert ("Storage arrays aren't assigned to racks" in output) == (not more)
+    assert ("no rack contains san-1" in output) == (not more)
 
 
 def test_hosts_with_the_same_name_cause_no_mistake_about_their_racks(tmp_path):

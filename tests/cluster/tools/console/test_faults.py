@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
 from types import SimpleNamespace
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -135,7 +135,7 @@ def test_the_table_has_the_recorded_end_and_not_the_time_of_its_sample(
     if healed_s is not None:
         healed = replace(planned, lasts_s=healed_s - planned.at_s)
         service.recent.return_value = [FaultSpan(healed, planned.at_s, ended_s=healed_s)]
-    faults = FaultRequests(service, SimpleNamespace(now=lambda: 19.0), AsyncMock())
+    faults = FaultRequests(service, SimpleNamespace(now=lambda: 19.0), AsyncMock(), Mock())
 
     asyncio.run(faults.read(Patch()))
     patch = Patch()
