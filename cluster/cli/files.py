@@ -78,7 +78,7 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
     from cluster.files.datacenter.assumptions import assumptions
     from cluster.files.datacenter.checks.boot_checks import boot_warnings
     from cluster.files.datacenter.loader import load_checked
-    from cluster.studies.storage_notes import storage_notes
+    from cluster.studies.storage_notes import full_pools, storage_notes
     from cluster.tools.chaos.recognition import is_experiment
     from fusion.availability.timers import timers_of
     from fusion.networks.card_warnings import port_group_warnings
@@ -103,7 +103,7 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
         notes.append(f"launching on several machines will fail: {error}")
     notes += port_group_warnings(found)
     of_design = [] if file is None else file.design_warnings(found)
-    serious = {*boot_warnings(found), *port_group_warnings(found), *of_design}
+    serious = {*boot_warnings(found), *port_group_warnings(found), *full_pools(found), *of_design}
     for note in notes:
         if note in serious:
             output.warning(note)

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping
 
+from fusion.policy.launch_space import pools_without_writes
 from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_details
-from fusion.storage.pool_spec import MONITORS, PoolSpec
+from fusion.storage.pool_spec import CEPH_FULL_SHARE, MONITORS, PoolSpec
 from fusion.unknowns.questions import unknowns_of_capacity
 from fusion.unknowns.sentences import unknown_sentences
 
@@ -26,6 +27,7 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
     from fusion.unknowns.replica_rules import explain_missing_rule, hosts_without_copy
 
     yield from map(str, nearly_full(datastores(datacenter)))
+    yield from full_pools(datacenter)
     if shortage := PlannedCopies(datacenter).shortage:
         yield f"{INCOMPLETE}: {shortage}"
     for pool in pools_of(datacenter):
@@ -36,6 +38,15 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
     yield from blocking_racks(datacenter)
     if missing_rule := explain_missing_rule(hosts_without_copy(datacenter)):
         yield missing_rule
+
+
+def full_pools(datacenter: Datacenter) -> Iterator[str]:
+    """Yield a sentence for each pool that accepts no write from the launch on."""
+    for name, share in pools_without_writes(datacenter).items():
+        yield (
+            f"pool {name} starts {share * 100:.0f} % full, and Ceph stops all writes at "
+            f"{CEPH_FULL_SHARE * 100:g} %, so its VMs will freeze; reduce used, or add disks"
+        )
 
 
 def blocking_racks(datacenter: Datacenter) -> Iterator[str]:

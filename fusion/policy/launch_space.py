@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from fusion.policy.swap_room import swap_needs
 from fusion.spec import Datacenter, VolumeSpec
-from fusion.storage.datastores import planned_use
+from fusion.storage.datastores import Datastore, planned_use
 from fusion.storage.used_data import first_volumes
 
 
@@ -27,6 +27,22 @@ def allocated_at_launch(datacenter: Datacenter) -> Counter[str]:
     stores = (store for array in datacenter.arrays for store in array.datastores)
     uses = planned_use(stores, counted_volumes(datacenter))
     return Counter({use.name: use.allocated_bytes for use in uses}) + swap_at_launch(datacenter)
+
+
+def pools_without_writes(datacenter: Datacenter) -> dict[str, float]:
+    """Return the pools that are too full for writes from the launch on, each with its use."""
+    stores = (it for array in datacenter.arrays for it in array.datastores)
+    limited = [it for it in stores if it.pool and it.pool.full_share]
+    allocated = allocated_at_launch(datacenter) if limited else Counter[str]()
+    launched = (Datastore(replace(it, other_bytes=allocated[it.name])) for it in limited)
+    return {it.name: it.use().allocated for it in launched if it.stops_writes}
+
+
+def frozen_at_launch(datacenter: Datacenter) -> set[str]:
+    """Return the VMs that have a volume on one of those pools."""
+    full = pools_without_writes(datacenter)
+    vms = (vm.spec for vm in datacenter.vms if full)
+    return {vm.name for vm in vms if any(it.datastore in full for it in datacenter.volumes_of(vm))}
 
 
 def with_full_datastores(datacenter: Datacenter) -> Datacenter:

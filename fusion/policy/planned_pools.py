@@ -13,12 +13,12 @@ from fusion.storage.replication import Pool
 def pools_at_launch(datacenter: Datacenter) -> dict[str, Pool]:
     """Return the model of each datastore on hosts, with the volumes of all VMs by ``volume_key``.
 
-    Hosts that are off or in maintenance are missing.
+    Hosts that are off, in maintenance or without their controllers are missing.
     """
     specs = datacenter.pools
     if not specs:
         return {}
-    started = ((1, vm.spec) for vm in datacenter.vms if vm.at_launch)
+    started = [(1, vm.spec) for vm in datacenter.vms if vm.at_launch]
     uses = with_swap_files(volumes_at_launch(datacenter), swap_needs(started, datacenter.clusters))
     pools = {it.name: Pool(specs[it.name], it.allocated_bytes) for it in uses if it.name in specs}
     keys: dict[str, list[str]] = {name: [] for name in specs}
@@ -27,10 +27,12 @@ def pools_at_launch(datacenter: Datacenter) -> dict[str, Pool]:
             if volume.datastore in keys:
                 keys[volume.datastore].append(volume_key(vm.spec.name, index))
     up = {host.name for host in datacenter.hosts if host.start and not host.maintenance}
+    running = {vm.name for _, vm in started}
     for name, pool in pools.items():
+        serving = up - {host for host, vm in pool.spec.controllers if vm not in running}
         pool.add({key: key for key in keys[name]})
-        pool.leave((host for host in pool.spec.hosts if host not in up), Departure.LATE)
-        pool.join(host for host in pool.spec.hosts if host in up)
+        pool.leave((host for host in pool.spec.hosts if host not in serving), Departure.LATE)
+        pool.join(host for host in pool.spec.hosts if host in serving)
     return {name: pools[name] for name in specs}
 
 

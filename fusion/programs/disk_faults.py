@@ -53,7 +53,9 @@ def _direct_paths(
     if fault.kind.spec.mechanism is FaultMechanism.UPLINK:  # cards stand in for each other
         of_uplinks = [each for each in others if each.kind.spec.mechanism is FaultMechanism.UPLINK]
         return list(_over_links([fault, *of_uplinks], datacenter))
-    leaves_room = isinstance(effect, DatastoreFill) and effect.percent < 100
+    pools = filter(None, map(datacenter.pools.get, fault.targets))
+    full_share = min((pool.full_share or 1.0 for pool in pools), default=1.0)
+    leaves_room = isinstance(effect, DatastoreFill) and effect.percent / 100 < full_share
     if fault.kind.spec.targets[0] not in _OF_STORES or leaves_room:
         return []
     array_of = _arrays_by_party(datacenter)

@@ -24,6 +24,11 @@ class Copies:
     had_quorum: bool = True  # at the last change of the pool
 
     @property
+    def is_outside(self) -> bool:
+        """Whether the volume needs no host of the pool, as that of a controller."""
+        return bool(self.seed) and not self.holders
+
+    @property
     def lost(self) -> bool:
         return self.condition is Condition.LOST
 

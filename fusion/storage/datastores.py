@@ -89,6 +89,7 @@ class Datastore:
         self.gone_bytes = 0  # capacity of hosts that a pool does without; it counts as allocated
         self._refused_bytes = _NONE_REFUSED  # size of the smallest refused write
         self._is_full_at_launch = spec.is_full_at_launch and not spec.expansions
+        self._full_share = spec.pool.full_share if spec.pool else 0.0
         self.is_filled_by_fault = False
         #: Whether the last write of a disk load has found no room for its snapshot.
         self.lacks_room_for_load = False
@@ -98,10 +99,21 @@ class Datastore:
         return self.capacity_bytes - self.allocated_bytes
 
     @property
+    def full_bytes(self) -> int:
+        """Allocated size at which it is full. Ceph counts its share of the remaining disks."""
+        present_bytes = self.capacity_bytes - self.gone_bytes
+        return self.gone_bytes + round((self._full_share or 1.0) * present_bytes)
+
+    @property
+    def stops_writes(self) -> bool:
+        """Whether it is too full for any write, even of blocks that have their space."""
+        return bool(self._full_share) and self.allocated_bytes >= self.full_bytes
+
+    @property
     def full(self) -> bool:
         """True if no byte is free, or if there is still no room for a write that was refused."""
         least_bytes = 1 if self._refused_bytes == _NONE_REFUSED else self._refused_bytes
-        return self.free_bytes < least_bytes
+        return self.free_bytes < least_bytes or self.stops_writes
 
     @property
     def has_filled_up(self) -> bool:
@@ -110,6 +122,7 @@ class Datastore:
         One that has been full since the launch counts only while something asks it for space.
         """
         is_asked = self._refused_bytes != _NONE_REFUSED or self.lacks_room_for_load
+        is_asked |= self.stops_writes
         return self.full and (is_asked or self.is_filled_by_fault or not self._is_full_at_launch)
 
     def take(self, size_bytes: int, *, waits: bool = True) -> None:

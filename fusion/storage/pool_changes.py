@@ -30,7 +30,7 @@ def state_after(state: PoolState, changes: Sequence[VolumeChange]) -> PoolState:
             del row_of[key]
         for new in change.state.copies:
             row = shared_row
-            if row is None:
+            if row is None or new.seed:
                 row = len(copies)
                 copies.append(new)
             row_of.update(dict.fromkeys(new.volumes, row))

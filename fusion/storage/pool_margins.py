@@ -4,7 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from fusion.storage.pool_spec import PoolSpec
+from fusion.storage.pool_spec import Departure, PoolSpec, PoolState
+from fusion.storage.replication import Pool
+
+
+def is_served_without(spec: PoolSpec, away: Iterable[str]) -> bool:
+    """Return whether a pool that was healthy serves all volumes while hosts are ``away``."""
+    if not spec.striped:
+        return len(set(away)) <= spec.copies - spec.minimum
+    pool = Pool(spec, state=PoolState())
+    pool.leave(sorted(away), Departure.ANNOUNCED)
+    return pool.condition.served
 
 
 def hosts_to_spare(spec: PoolSpec, away: str, absent_monitors: Iterable[str] = ()) -> int:

@@ -53,6 +53,8 @@ def _summary(stores: Sequence[DatastoreSpec]) -> str:
 def _described(pool: PoolSpec) -> str:
     copies = "1 copy" if pool.copies == 1 else f"{pool.copies} copies"
     text, assumed = f"modelled on {pool.kind}, with {copies}", ", ".join(_assumed(pool))
+    if pool.controllers:
+        text += f", served by {format_names([vm for _, vm in pool.controllers], 2)} (controllers)"
     return f"{text}; assumed: {assumed}" if assumed else text
 
 

@@ -38,6 +38,8 @@ def witness_state(pool: Pool) -> str:
 
 def rebuild_clause(pool: Pool, rebuild: Rebuild) -> str:
     match rebuild.step:
+        case RebuildStep.RUNNING if pool.is_catching_up(rebuild.host):
+            return f"{rebuild.host} is catching up on the writes that it missed"
         case RebuildStep.RUNNING:
             return f"{rebuild.host}'s data is being rebuilt"
         case RebuildStep.WAITING:
@@ -58,8 +60,8 @@ def rebuild_clause(pool: Pool, rebuild: Rebuild) -> str:
 
 def _described(pool: Pool, host: str) -> str:
     absence = pool.absences.get(host)
-    if absence is None:
+    if absence is None or pool.is_catching_up(host):
         return f"{host} (stale)"
-    if absence.disks is not Disks.INTACT:
+    if absence.disks in (Disks.DESTROYED, Disks.EMPTY):
         return f"{host} (disks {absence.disks})"
     return f"{host} (out of service)" if absence.departure is Departure.ANNOUNCED else host

@@ -180,14 +180,14 @@ class Volumes:
         return self._of_vm.get(vm_number, {}) | self.shares.get(vm_number, {})
 
     def without_room(self, vm_numbers: Iterable[int]) -> Iterator[tuple[int, int]]:
-        """Yield VM number and index of each growing volume on a datastore that has filled up.
+        """Yield VM number and index of each volume that a full datastore keeps from writing.
 
         Every real guest writes a little all the time, so it does not matter whether a client does.
         """
         filled = [datastore for datastore in self.datastores if datastore.has_filled_up]
         for vm_number in vm_numbers if filled else ():
             for index, volume in self.attached_to(vm_number).items():
-                if volume.grows and volume.datastore in filled:
+                if volume.datastore in filled and (volume.grows or volume.datastore.stops_writes):
                     yield vm_number, index
 
     def first_datastore(self, vm_number: int) -> str:

@@ -16,7 +16,7 @@ from cluster.files.datacenter.checks.platform_checks import (
     idle_delays,
     paired_manager,
 )
-from cluster.files.datacenter.checks.pool_checks import check_served_at_launch
+from cluster.files.datacenter.checks.pool_checks import check_controllers, check_served_at_launch
 from cluster.files.datacenter.content import FileContent, files_of
 from cluster.files.datacenter.expansion.expansion import expand
 from cluster.files.datacenter.expansion.plan import (
@@ -188,6 +188,7 @@ class CheckedFile:
         datacenter, mistakes = expand(self.file, self.hosts, self.vms), Mistakes()
         check_own_vms(datacenter, mistakes)
         check_admission(datacenter, mistakes)
+        check_controllers(self.file, datacenter, mistakes)
         check_served_at_launch(datacenter, mistakes)
         if mistakes.sentences:
             with self.content.origins.adding_lines():

@@ -8,14 +8,11 @@ from dataclasses import replace
 
 from cluster.files.importers.inventory import Datastore, ImportedInventory, Vm
 from fusion.base.names import format_names
+from fusion.storage.controllers import CONTROLLER_NAME, REPLICATOR_NAME
 from fusion.units import GIB, format_count
 
-#: Storage controllers of Nutanix, HyperFlex and SimpliVity.
-_CONTROLLER = re.compile(r"NTNX-.+-CVM\b|stCtlVM\b|OmniStackVC\b", re.I)
 #: Cluster agents of vSphere: ``vCLS (1)``, or ``vCLS-`` and a UUID.
 _CLUSTER_AGENT = re.compile(r"vCLS($|[- ])", re.I)
-#: Replication appliances of Zerto, which serve one host from any datastore.
-_REPLICATOR = re.compile(r"Z-VRA-", re.I)
 
 
 def mark_host_vms(inventory: ImportedInventory) -> None:
@@ -48,12 +45,12 @@ def _is_shared(datastore: Datastore, vms: Sequence[Vm]) -> bool:
 
 
 def _belongs_to_host(vm: Vm, shared: Collection[Datastore]) -> bool:
-    if _CONTROLLER.match(vm.name):  # none boots from the storage that it provides
+    if CONTROLLER_NAME.match(vm.name):  # none boots from the storage that it provides
         return not vm.datastores or any(it not in shared for it in vm.datastores)
     if _CLUSTER_AGENT.match(vm.name):  # on shared storage, it migrates like any VM
         is_embedded = sum(volume.size_bytes for volume in vm.volumes) < GIB and not vm.datastores
         return is_embedded or any(it.has_one_host for it in vm.datastores)
-    return bool(_REPLICATOR.match(vm.name))
+    return bool(REPLICATOR_NAME.match(vm.name))
 
 
 def host_vms(inventory: ImportedInventory) -> Iterator[str]:

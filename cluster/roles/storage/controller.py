@@ -18,7 +18,7 @@ from cluster.roles.storage.write_order import Sender, WriteOrder
 from cluster.runtime.hooks import Event
 from cluster.runtime.log import Logger
 from fusion.arrays import Ints
-from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.errors import DatastoreFull, FusionError, InvalidInput, Refused
 from fusion.spec import ArraySpec
 from fusion.storage.blocks import Blocks
 from fusion.storage.heartbeats import HeartbeatRegion
@@ -215,6 +215,8 @@ class Controller:
                     f"{size_bytes}"
                 )
             sizes[offset] = size_bytes
+        if volume.datastore.stops_writes:
+            raise DatastoreFull(f"pool {volume.datastore.name} is too full to accept writes")
         unneeded = volume.write(sizes)
         if unneeded:
             self._store.layers.free(unneeded)

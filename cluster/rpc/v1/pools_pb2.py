@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/pools.proto\x12\tfusion.v1\"\x99\x02\n\nPoolStatus\x12\x11\n\tdatastore\x18\x01 \x01(\t\x12\x11\n\tcondition\x18\x02 \x01(\t\x12\x18\n\x10living_condition\x18\x03 \x01(\t\x12\x0f\n\x07missing\x18\x04 \x03(\t\x12\x0f\n\x07rebuild\x18\x05 \x01(\t\x12\x14\n\x0crebuild_host\x18\x06 \x01(\t\x12\x18\n\x10rebuild_progress\x18\x07 \x01(\x01\x12\x0e\n\x06reason\x18\x08 \x01(\t\x12\x17\n\x0fwaiting_volumes\x18\t \x01(\r\x12\x14\n\x0clost_volumes\x18\n \x01(\r\x12\x17\n\x0f\x61\x62sent_monitors\x18\x0b \x03(\t\x12\x10\n\x08monitors\x18\x0c \x03(\t\x12\x0f\n\x07witness\x18\r \x01(\t\"\x87\x01\n\nCopyStatus\x12\x11\n\tdatastore\x18\x01 \x01(\t\x12\x0f\n\x07\x65very_s\x18\x02 \x01(\x01\x12\x0b\n\x03vms\x18\x03 \x01(\r\x12\x14\n\x0cuncopied_vms\x18\x04 \x01(\r\x12\x11\n\toldest_vm\x18\x05 \x01(\t\x12\x10\n\x08\x63opied_s\x18\x06 \x01(\x01\x12\r\n\x05\x61ge_s\x18\x07 \x01(\x01\"/\n\x0eWithdrawnHosts\x12\r\n\x05hosts\x18\x01 \x03(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\"Q\n\x10ReadPoolsRequest\x12,\n\twithdrawn\x18\x01 \x01(\x0b\x32\x19.fusion.v1.WithdrawnHosts\x12\x0f\n\x07version\x18\x02 \x01(\t\"\xde\x01\n\x0eReadPoolsReply\x12+\n\x04\x65nds\x18\n \x03(\x0b\x32\x1d.fusion.v1.ReadPoolsReply.End\x12$\n\x05pools\x18\x01 \x03(\x0b\x32\x15.fusion.v1.PoolStatus\x12\x0f\n\x07version\x18\x02 \x01(\t\x12+\n\x08unserved\x18\x03 \x03(\x0b\x32\x19.fusion.v1.UnservedVolume\x1a;\n\x03\x45nd\x12\x11\n\tdatastore\x18\x01 \x01(\t\x12\x11\n\tcondition\x18\x02 \x01(\t\x12\x0e\n\x06left_s\x18\x03 \x01(\x01\"\x7f\n\x0eUnservedVolume\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05index\x18\x02 \x01(\r\x12\x11\n\tdatastore\x18\x03 \x01(\t\x12\x11\n\tcondition\x18\x04 \x01(\t\x12\n\n\x02vm\x18\x05 \x01(\t\x12\r\n\x05names\x18\x06 \x03(\t\x12\n\n\x02id\x18\x07 \x01(\t\"\x92\x01\n\rDepartRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12,\n\twithdrawn\x18\x02 \x01(\x0b\x32\x19.fusion.v1.WithdrawnHosts\x12\x11\n\tvm_number\x18\x03 \x03(\r\x12\x0f\n\x07vm_name\x18\x04 \x03(\t\x12\x0f\n\x07\x64ry_run\x18\x05 \x01(\x08\x12\x10\n\x08\x66or_good\x18\x06 \x01(\x08\"!\n\x0b\x44\x65partReply\x12\x12\n\nrebuilding\x18\x01 \x01(\x08\"\x15\n\x13ReadPoolStatesQuery\"B\n\nPoolStates\x12\x11\n\tdatastore\x18\x01 \x03(\t\x12\r\n\x05state\x18\x02 \x03(\t\x12\x12\n\nused_bytes\x18\x03 \x03(\x04\"\x13\n\x11ListUnservedQuery\"@\n\x12ListUnservedAnswer\x12*\n\x07volumes\x18\x01 \x03(\x0b\x32\x19.fusion.v1.UnservedVolume2\x9d\x01\n\x05Pools\x12G\n\x0eReadPoolStates\x12\x1e.fusion.v1.ReadPoolStatesQuery\x1a\x15.fusion.v1.PoolStates\x12K\n\x0cListUnserved\x12\x1c.fusion.v1.ListUnservedQuery\x1a\x1d.fusion.v1.ListUnservedAnswer2\xd2\x01\n\nArrayPools\x12\x43\n\tReadPools\x12\x1b.fusion.v1.ReadPoolsRequest\x1a\x19.fusion.v1.ReadPoolsReply\x12:\n\x06\x44\x65part\x12\x18.fusion.v1.DepartRequest\x1a\x16.fusion.v1.DepartReply\x12\x43\n\nReadStates\x12\x1e.fusion.v1.ReadPoolStatesQuery\x1a\x15.fusion.v1.PoolStatesB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/pools.proto\x12\tfusion.v1\"\x99\x02\n\nPoolStatus\x12\x11\n\tdatastore\x18\x01 \x01(\t\x12\x11\n\tcondition\x18\x02 \x01(\t\x12\x18\n\x10living_condition\x18\x03 \x01(\t\x12\x0f\n\x07missing\x18\x04 \x03(\t\x12\x0f\n\x07rebuild\x18\x05 \x01(\t\x12\x14\n\x0crebuild_host\x18\x06 \x01(\t\x12\x18\n\x10rebuild_progress\x18\x07 \x01(\x01\x12\x0e\n\x06reason\x18\x08 \x01(\t\x12\x17\n\x0fwaiting_volumes\x18\t \x01(\r\x12\x14\n\x0clost_volumes\x18\n \x01(\r\x12\x17\n\x0f\x61\x62sent_monitors\x18\x0b \x03(\t\x12\x10\n\x08monitors\x18\x0c \x03(\t\x12\x0f\n\x07witness\x18\r \x01(\t\"\x87\x01\n\nCopyStatus\x12\x11\n\tdatastore\x18\x01 \x01(\t\x12\x0f\n\x07\x65very_s\x18\x02 \x01(\x01\x12\x0b\n\x03vms\x18\x03 \x01(\r\x12\x14\n\x0cuncopied_vms\x18\x04 \x01(\r\x12\x11\n\toldest_vm\x18\x05 \x01(\t\x12\x10\n\x08\x63opied_s\x18\x06 \x01(\x01\x12\r\n\x05\x61ge_s\x18\x07 \x01(\x01\"/\n\x0eWithdrawnHosts\x12\r\n\x05hosts\x18\x01 \x03(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\"Q\n\x10ReadPoolsRequest\x12,\n\twithdrawn\x18\x01 \x01(\x0b\x32\x19.fusion.v1.WithdrawnHosts\x12\x0f\n\x07version\x18\x02 \x01(\t\"\xf0\x01\n\x0eReadPoolsReply\x12+\n\x04\x65nds\x18\n \x03(\x0b\x32\x1d.fusion.v1.ReadPoolsReply.End\x12$\n\x05pools\x18\x01 \x03(\x0b\x32\x15.fusion.v1.PoolStatus\x12\x0f\n\x07version\x18\x02 \x01(\t\x12+\n\x08unserved\x18\x03 \x03(\x0b\x32\x19.fusion.v1.UnservedVolume\x1aM\n\x03\x45nd\x12\x11\n\tdatastore\x18\x01 \x01(\t\x12\x11\n\tcondition\x18\x02 \x01(\t\x12\x0e\n\x06left_s\x18\x03 \x01(\x01\x12\x10\n\x08is_short\x18\x04 \x01(\x08\"\x7f\n\x0eUnservedVolume\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05index\x18\x02 \x01(\r\x12\x11\n\tdatastore\x18\x03 \x01(\t\x12\x11\n\tcondition\x18\x04 \x01(\t\x12\n\n\x02vm\x18\x05 \x01(\t\x12\r\n\x05names\x18\x06 \x03(\t\x12\n\n\x02id\x18\x07 \x01(\t\"\x92\x01\n\rDepartRequest\x12\x0c\n\x04host\x18\x01 \x01(\t\x12,\n\twithdrawn\x18\x02 \x01(\x0b\x32\x19.fusion.v1.WithdrawnHosts\x12\x11\n\tvm_number\x18\x03 \x03(\r\x12\x0f\n\x07vm_name\x18\x04 \x03(\t\x12\x0f\n\x07\x64ry_run\x18\x05 \x01(\x08\x12\x10\n\x08\x66or_good\x18\x06 \x01(\x08\"!\n\x0b\x44\x65partReply\x12\x12\n\nrebuilding\x18\x01 \x01(\x08\"\x15\n\x13ReadPoolStatesQuery\"B\n\nPoolStates\x12\x11\n\tdatastore\x18\x01 \x03(\t\x12\r\n\x05state\x18\x02 \x03(\t\x12\x12\n\nused_bytes\x18\x03 \x03(\x04\"\x13\n\x11ListUnservedQuery\"@\n\x12ListUnservedAnswer\x12*\n\x07volumes\x18\x01 \x03(\x0b\x32\x19.fusion.v1.UnservedVolume2\x9d\x01\n\x05Pools\x12G\n\x0eReadPoolStates\x12\x1e.fusion.v1.ReadPoolStatesQuery\x1a\x15.fusion.v1.PoolStates\x12K\n\x0cListUnserved\x12\x1c.fusion.v1.ListUnservedQuery\x1a\x1d.fusion.v1.ListUnservedAnswer2\xd2\x01\n\nArrayPools\x12\x43\n\tReadPools\x12\x1b.fusion.v1.ReadPoolsRequest\x1a\x19.fusion.v1.ReadPoolsReply\x12:\n\x06\x44\x65part\x12\x18.fusion.v1.DepartRequest\x1a\x16.fusion.v1.DepartReply\x12\x43\n\nReadStates\x12\x1e.fusion.v1.ReadPoolStatesQuery\x1a\x15.fusion.v1.PoolStatesB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -41,25 +41,25 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_READPOOLSREQUEST']._serialized_start=512
   _globals['_READPOOLSREQUEST']._serialized_end=593
   _globals['_READPOOLSREPLY']._serialized_start=596
-  _globals['_READPOOLSREPLY']._serialized_end=818
+  _globals['_READPOOLSREPLY']._serialized_end=836
   _globals['_READPOOLSREPLY_END']._serialized_start=759
-  _globals['_READPOOLSREPLY_END']._serialized_end=818
-  _globals['_UNSERVEDVOLUME']._serialized_start=820
-  _globals['_UNSERVEDVOLUME']._serialized_end=947
-  _globals['_DEPARTREQUEST']._serialized_start=950
-  _globals['_DEPARTREQUEST']._serialized_end=1096
-  _globals['_DEPARTREPLY']._serialized_start=1098
-  _globals['_DEPARTREPLY']._serialized_end=1131
-  _globals['_READPOOLSTATESQUERY']._serialized_start=1133
-  _globals['_READPOOLSTATESQUERY']._serialized_end=1154
-  _globals['_POOLSTATES']._serialized_start=1156
-  _globals['_POOLSTATES']._serialized_end=1222
-  _globals['_LISTUNSERVEDQUERY']._serialized_start=1224
-  _globals['_LISTUNSERVEDQUERY']._serialized_end=1243
-  _globals['_LISTUNSERVEDANSWER']._serialized_start=1245
-  _globals['_LISTUNSERVEDANSWER']._serialized_end=1309
-  _globals['_POOLS']._serialized_start=1312
-  _globals['_POOLS']._serialized_end=1469
-  _globals['_ARRAYPOOLS']._serialized_start=1472
-  _globals['_ARRAYPOOLS']._serialized_end=1682
+  _globals['_READPOOLSREPLY_END']._serialized_end=836
+  _globals['_UNSERVEDVOLUME']._serialized_start=838
+  _globals['_UNSERVEDVOLUME']._serialized_end=965
+  _globals['_DEPARTREQUEST']._serialized_start=968
+  _globals['_DEPARTREQUEST']._serialized_end=1114
+  _globals['_DEPARTREPLY']._serialized_start=1116
+  _globals['_DEPARTREPLY']._serialized_end=1149
+  _globals['_READPOOLSTATESQUERY']._serialized_start=1151
+  _globals['_READPOOLSTATESQUERY']._serialized_end=1172
+  _globals['_POOLSTATES']._serialized_start=1174
+  _globals['_POOLSTATES']._serialized_end=1240
+  _globals['_LISTUNSERVEDQUERY']._serialized_start=1242
+  _globals['_LISTUNSERVEDQUERY']._serialized_end=1261
+  _globals['_LISTUNSERVEDANSWER']._serialized_start=1263
+  _globals['_LISTUNSERVEDANSWER']._serialized_end=1327
+  _globals['_POOLS']._serialized_start=1330
+  _globals['_POOLS']._serialized_end=1487
+  _globals['_ARRAYPOOLS']._serialized_start=1490
+  _globals['_ARRAYPOOLS']._serialized_end=1700
 # @@protoc_insertion_point(module_scope)

@@ -38,6 +38,7 @@ from cluster.simulated.invariants.storage.pools import unserved_vms
 from fusion.fleet.view import FleetView
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
+from fusion.programs.facts import GuestState
 from fusion.settings.balancing import Automation
 from fusion.settings.hibernation import NO_PLAN
 from fusion.spec import CpuQos
@@ -180,11 +181,18 @@ def _awaiting_rebuild(scene: Scene, facts: VrmInspection) -> dict[str, None]:
 def _check_pools(scene: Scene, facts: VrmInspection, report: Report) -> None:
     """Report hosts in use that have not returned to their pools, and held VMs with lost volumes."""
     in_use = {host.name for host in facts.hosts() if host.state is HostState.NORMAL}
+    working = {
+        guest.vm
+        for agent in scene.world.supply.living_agents()
+        for guest in agent.guest_facts.now()
+        if guest.state is GuestState.EXECUTING
+    }
     for keeper in scene.world.storage.living_pools():
         for name, pool in keeper.pools.items():
+            serving = in_use - {host for host, vm in pool.spec.controllers if vm not in working}
             for host, absence in pool.absences.items():
                 has_departed = absence.departure is not Departure.NONE
-                should_be_back = host in in_use and not absence.removed
+                should_be_back = host in serving and not absence.removed
                 if has_departed and should_be_back and pool.spec.kind is not PoolKind.LOCAL:
                     report(host, name, text=f"host {host} is in use, and absent from {name}")
     if lost := unserved_vms(scene.world, Condition.LOST):

@@ -54,6 +54,7 @@ def settling_s(datacenter: Datacenter) -> float:
     failover_s = 2 * datacenter.lease_s + datacenter.renewal_s + LONGEST_BACK_OFF_S
     settling_s += max((pool.stall_s for pool in datacenter.pools.values()), default=0.0)
     settling_s += max(array.takeover_s for array in datacenter.arrays)
+    settling_s += boots_s * any(pool.controllers for pool in datacenter.pools.values())
     settling_s += _sites_s(datacenter, boots_s)
     return settling_s + failover_s + BOOT_WAVES * boots_s + MIGRATION_WAVES * _emptied_s(datacenter)
 

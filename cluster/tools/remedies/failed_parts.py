@@ -40,6 +40,7 @@ _OF_OWN_TIMERS = (
     WaitCause.MEMBER_TAKEOVER,
     WaitCause.ARRAY_TAKEOVER,
     WaitCause.ARRAY_BOOT,
+    WaitCause.CONTROLLER_BOOT,
     WaitCause.START_DELAY,
 )
 

@@ -98,6 +98,7 @@ _ABOUT_VM = {
     WaitCause.STORAGE_DELAY: Sort.SLOW,
     WaitCause.HOST_BOOT: Sort.SLOW,
     WaitCause.ARRAY_BOOT: Sort.SLOW,
+    WaitCause.CONTROLLER_BOOT: Sort.SLOW,
     WaitCause.START_DELAY: Sort.SLOW,
     WaitCause.GUEST_BOOT: Sort.SLOW,
     WaitCause.START_TIMEOUT: Sort.EARLY_START,

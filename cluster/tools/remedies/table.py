@@ -170,6 +170,7 @@ EDITS_BY_FIGURE: Mapping[str, Callable[[Shortfall, WrittenDatacenter], Iterator[
 _ADVICE_BY_WAIT: Mapping[WaitCause, str] = {
     WaitCause.GUEST_BOOT: "shorten the boot time, or add a VM to cover the outage",
     WaitCause.ARRAY_BOOT: "give the array its own power supply, or add a VM on other storage",
+    WaitCause.CONTROLLER_BOOT: "shorten the controllers' boot time, or add a VM on other storage",
     WaitCause.START_DELAY: "shorten autostart_delay, or enable HA (ha: true)",
     WaitCause.TAKEOVER: "shorten the service's takeover time",
     WaitCause.MEMBER_TAKEOVER: "shorten the guest cluster's takeover time",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
+from fusion.availability.guest_record.entries import DownCause
 from fusion.chaos.experiment.copy_ages import worse_phase
 from fusion.chaos.experiment.downtime_figure import whose_downtime, why_no_downtime
 from fusion.chaos.experiment.evidence import (
@@ -96,7 +97,10 @@ def _judge_figure(condition: Condition, control: Run, run: Run) -> Finding:
         return Finding(condition, PASS, f"{sentence}.", value, beside)
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
         sentence += f", but {format_measured(beside, condition)} without faults."
-        return Finding(condition, INCONCLUSIVE, sentence, value, beside)
+        # That isn't a badly chosen limit if a full datastore freezes guests by itself.
+        causes = {step.cause for outage in control.guest_outages for step in outage.steps}
+        judgement = FAIL if DownCause.DATASTORE_FULL in causes else INCONCLUSIVE
+        return Finding(condition, judgement, sentence, value, beside)
     return Finding(condition, FAIL, f"{sentence}.", value, beside)
 
 

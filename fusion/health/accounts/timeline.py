@@ -18,7 +18,7 @@ from fusion.health.accounts.waits import Wait
 #: A shorter stretch is the latency of a few messages, and counts for its neighbour.
 _LEAST_S = 0.25
 
-_BOOTS = (WaitCause.HOST_BOOT, WaitCause.ARRAY_BOOT)
+_BOOTS = (WaitCause.HOST_BOOT, WaitCause.ARRAY_BOOT, WaitCause.CONTROLLER_BOOT)
 
 
 class Stretch(NamedTuple):

@@ -339,7 +339,8 @@ class VmWaits:
 def _says_why_storage_is_silent(wait: Wait) -> bool:
     if wait.cause is WaitCause.NO_STORAGE:
         return bool(wait.detail)
-    return wait.cause in (WaitCause.ARRAY_TAKEOVER, WaitCause.ARRAY_BOOT, WaitCause.POOL_BLOCKED)
+    of_pools = WaitCause.POOL_BLOCKED, WaitCause.CONTROLLER_BOOT
+    return wait.cause in (WaitCause.ARRAY_TAKEOVER, WaitCause.ARRAY_BOOT, *of_pools)
 
 
 def _without_overdue_boot(wait: Wait, facts: Facts) -> Wait:

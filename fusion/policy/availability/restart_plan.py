@@ -7,7 +7,7 @@ same plan. Code that only asks whether HA restarts a VM calls ``ha_restarts``, i
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from enum import Enum, IntEnum, auto
 from typing import NamedTuple
@@ -113,7 +113,8 @@ def restart_plan(
     cold_start: tuple[Step, ...] = ()
     if stop is Stop.POWER_CUT:
         # An array that has booted knows no leases, so it fences each VM for a whole one.
-        cold_start = (host_boot, *_array_boot(vm, datacenter), fencing)
+        controllers = () if vm.belongs_to_host else controller_boot(vm.arrays, datacenter)
+        cold_start = (host_boot, *controllers, *_array_boot(vm, datacenter), fencing)
 
     starter = _starter(vm, cluster, datacenter.manager, stop)
     plan = RestartPlan(
@@ -202,6 +203,16 @@ def restart_plans(
 def guest_boot(vm: VmSpec) -> Step:
     """Return the last step of every plan, which is also all of a reboot in place."""
     return Step(WaitCause.GUEST_BOOT, vm.name, vm.limited_boot_s)
+
+
+def controller_boot(arrays: Iterable[str], datacenter: Datacenter) -> tuple[Step, ...]:
+    """Return the boot of the slowest controller of the pools among ``arrays``, if they have any."""
+    pools = filter(None, map(datacenter.pools.get, arrays))
+    if not (names := {vm for pool in pools for _, vm in pool.controllers}):
+        return ()
+    vms = (each.spec for each in datacenter.vms if each.spec.name in names)
+    slowest = max(vms, key=lambda vm: vm.boot_s, default=None)
+    return (Step(WaitCause.CONTROLLER_BOOT, slowest.name, slowest.boot_s),) if slowest else ()
 
 
 def _array_boot(vm: VmSpec, datacenter: Datacenter) -> tuple[Step, ...]:

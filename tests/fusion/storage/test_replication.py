@@ -265,3 +265,37 @@ def test_no_volume_is_blocked_without_the_hosts_to_spare(design, data):
     spare = hosts_to_spare(pool.spec, hosts[0])
     pool.leave(hosts[: max(spare, 0) + 1], Departure.ANNOUNCED)
     assert pool.condition.served == (spare >= 0)
+
+
+@pytest.mark.parametrize("like", ["ceph", "vsan"])
+@pytest.mark.parametrize(("away_s", "share"), [(100, 0.1), (500, 0.5), (5000, 1.0)])
+def test_a_host_catches_up_on_what_it_missed_and_at_most_on_all_its_data(like, away_s, share):
+    pool = pool_of("abc", like, used=0, volumes=9, assumed_bytes=1000 * GIB, write_rate=GIB)
+    pool.leave("c", Departure.ANNOUNCED)
+    after(pool, away_s / 2)
+    pool = pool.copy()
+    after(pool, away_s / 2)
+    pool.join("c")
+    rebuild_s = 1000 * GIB * pool.spec.copies / 3 / (3 * pool.spec.rebuild_rate)
+    assert after(pool, share * rebuild_s - 1) == "degraded"
+    assert after(pool, 2) == "healthy"
+
+
+def test_a_blocked_pool_has_no_writes_to_miss():
+    pool = pool_of("abc", write_rate=GIB)
+    pool.leave("abc")
+    after(pool, 1000)
+    pool.join("abc")
+    assert pool.condition == "healthy"
+
+
+def test_a_host_that_leaves_again_keeps_the_rest_of_its_backlog():
+    pool = pool_of("abc", write_rate=GIB / 100)
+    pool.stop("c")
+    after(pool, 1000)
+    pool.join("c")
+    left_s = pool.next_change_s() - pool.now_s
+    after(pool, left_s / 2)
+    pool.leave("c")
+    pool.join("c")
+    assert pool.next_change_s() - pool.now_s == pytest.approx(left_s / 2)

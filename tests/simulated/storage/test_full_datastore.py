@@ -91,7 +91,7 @@ def test_its_writers_pause_until_there_is_room_and_nothing_is_lost() -> None:
 
 THIN, THICK = {"size": "10GiB"}, {"size": "10GiB", "thin": False}
 ARRAY = {"arrays": [{"datastores": [{"name": "ds", "capacity": "100GiB"}]}]}
-POOL = {"pools": [{"name": "ds", "like": "ceph", "hosts": "h*", "disks": "100GiB"}]}
+POOL = {"pools": [{"name": "ds", "like": "vsan", "hosts": "h*", "disks": "100GiB"}]}
 FULL = {"kind": "full_datastore", "at": 10, "lasts": 40, "targets": "ds"}
 
 

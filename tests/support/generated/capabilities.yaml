@@ -434,6 +434,24 @@ pools:
     - {fault: array_crash, target: tank}
   orders: [[volume migrate vol-00000005 tank]]
 
+pool-controllers:
+  share: 0.04
+  needs: [pools]
+  file:
+    storage: {pools: [{name: tank, controllers: "ctl-*"}]}
+    vms: [{name: "ctl-{}", cluster: main, count: 3, vcpus: 1, memory: 1GiB, boot: !one [2s, 12s], shutdown: 2s, initial_host: [h1, h2, h3], belongs_to_host: true, volumes: !one [[{size: 1GiB}], [{size: 1GiB, datastore: tank}]]}]
+  faults: [{fault: guest_crash, target: !one [ctl-1, ctl-2]}, {fault: guest_hang, target: ctl-3}]
+  orders: [[vm reboot ctl-1], [vm stop ctl-2, vm start ctl-2]]
+
+pool-catch-up:
+  share: 0.04
+  needs: [pools]
+  file:
+    storage: {pools: [{name: tank, used: 2GiB}]}
+    vms: [{name: "web-*", disk: {iops: 2000}}]
+  faults: [{fault: full_datastore, target: tank, percent: 96}]
+  orders: [[host reboot $host --migrate]]
+
 local-datastores:
   share: 0.08
   needs: [datastores]

@@ -132,9 +132,26 @@ def _violations(entry: Pool, spec: PoolSpec) -> Iterator[tuple[str, str]]:
         )
 
 
+def check_controllers(file: DatacenterFile, datacenter: Datacenter, mistakes: Mistakes) -> None:
+    """Check that the controllers of each pool belong to different hosts of that pool."""
+    for index, entry in enumerate(file.storage.pools):
+        for pattern in entry.controllers or ():
+            from cluster.files.datacenter.expansion.pool_guests import matching_vms
+
+            place = f"storage.pools[{index}].controllers"
+            vms = [it for it in matching_vms(datacenter, [pattern]) if it.pinned_to in entry.hosts]
+            chosen = dict(datacenter.pools[entry.name].controllers)
+            if not vms:
+                why = "doesn't match any VM with belongs_to_host on the pool's hosts"
+                mistakes.add(place, f"{pattern!r} {why}")
+            elif twice := [vm.pinned_to for vm in vms if chosen[vm.pinned_to] != vm.name]:
+                mistakes.add(place, f"host {twice[0]} has several controllers; list only one")
+
+
 def check_served_at_launch(datacenter: Datacenter, mistakes: Mistakes) -> None:
-    """Check that hosts with ``start: false`` block no VM, for which the launch would wait."""
-    if not datacenter.pools or all(host.start for host in datacenter.hosts):
+    """Check that hosts and controllers with ``start: false`` block no VM of the launch."""
+    has_controllers = any(pool.controllers for pool in datacenter.pools.values())
+    if not datacenter.pools or (all(it.start for it in datacenter.hosts) and not has_controllers):
         return
     from fusion.policy.planned_pools import pools_at_launch
 
@@ -146,5 +163,5 @@ def check_served_at_launch(datacenter: Datacenter, mistakes: Mistakes) -> None:
             mistakes.add(
                 "storage.pools",
                 f"{name} would be blocked at launch without {some_of(model.missing)}; start more "
-                "of its hosts, or don't start its VMs",
+                f"of its hosts{' and controllers' * has_controllers}, or don't start its VMs",
             )

@@ -18,7 +18,9 @@ from fusion.hosts.compute.power_classes import CLASSES, assumed_watts
 from fusion.policy.launch_space import allocated_at_launch
 from fusion.policy.memory_settings import memory_limit_share
 from fusion.settings.balancing import BalancingSettings, PowerSettings
+from fusion.storage.controllers import usual_controllers
 from fusion.storage.local_volumes import entry_of
+from fusion.storage.pool_spec import PoolSpec
 from fusion.unknowns.implied import measured_hosts
 
 
@@ -169,7 +171,7 @@ def storage_entry(state: spec.Datacenter, chosen: ChosenValues) -> Tree:
             elif store.host:
                 local.append(_local(store, used_bytes))
             else:
-                pools.append(_pool(array, store, used_bytes))
+                pools.append(_pool(array, store, used_bytes) | _controllers(state, store.pool))
         if stores:
             arrays.append(_array(array, stores, racks) | chosen.of_array(array))
     move_rate = state.move_bytes_s or None
@@ -211,6 +213,13 @@ def _local(store: spec.DatastoreSpec, used_bytes: int) -> Tree:
         used_bytes=used_bytes,
         replication=store.pool.replication_s or None,
     )
+
+
+def _controllers(state: spec.Datacenter, pool: PoolSpec) -> Tree:
+    usual = {it for it in usual_controllers(state).items() if it[0] in pool.hosts}
+    present = {vm.spec.name for vm in state.vms}
+    own = [each for each in pool.controllers if each[1] in present]
+    return {} if usual == set(own) else {"controllers": [vm for _, vm in own]}
 
 
 def _pool(array: spec.ArraySpec, store: spec.DatastoreSpec, used_bytes: int) -> Tree:

@@ -38,11 +38,19 @@ class Surroundings:
     paired_arrays: frozenset[str] = frozenset()  # those with a standby
     replicated: frozenset[str] = frozenset()  # local datastores with copies on other hosts
     client_ports: Mapping[str, int] = field(default_factory=dict)  # by VM, unless the usual one
+    #: By pool: hosts, each with the name of its storage controller.
+    controllers: Mapping[str, tuple[tuple[str, str], ...]] = field(default_factory=dict)
+    launched_controllers: frozenset[str] = frozenset()  # those that start at the launch
 
     @staticmethod
     def of(datacenter: Datacenter) -> Surroundings:
         """Return the settings that the hosts of ``datacenter`` need."""
+        controllers = {n: it.controllers for n, it in datacenter.pools.items() if it.controllers}
+        names = {vm for its in controllers.values() for _, vm in its}
+        launched = (vm.spec.name for vm in datacenter.vms if vm.at_launch)
         return Surroundings(
+            controllers=controllers,
+            launched_controllers=frozenset(names.intersection(launched)),
             arrays=tuple(array.name for array in datacenter.arrays),
             paired_arrays=frozenset(array.name for array in datacenter.arrays if array.standby),
             replicated=frozenset(name for name, it in datacenter.pools.items() if it.replication_s),

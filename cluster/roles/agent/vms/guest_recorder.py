@@ -71,6 +71,7 @@ class GuestRecorder:
         self._written: dict[tuple[str, int], _Written] = {}  # by host and number of the VM
         self._host_group.viewed.follow(lambda _: self._check_changed())
         self._waits.changed.follow(self._check_all)
+        self._waits.stalled.follow(self._note_stall)
         copies.reclaimed.follow(lambda copy: self._check(copy.host, copy.vm))
         copies.failed.follow(self._note_failure)
         storage.ledgers.writer.waited.follow(self._note_slow_write)
@@ -131,6 +132,14 @@ class GuestRecorder:
         if last is not None and last.cause is None and last.at_s <= sent_s:
             self._note(copy, DownCause.STORAGE_WAIT, sent_s)
             self._check(copy.host, copy.vm)
+
+    def _note_stall(self, copy: VmCopy, from_s: float, to_s: float) -> None:
+        """Write a past stall of a guest that has worked since before it."""
+        last = self._written.get((copy.host, copy.vm))
+        if last is not None and last.cause is None and last.at_s <= from_s:
+            self._write_entry(copy, DownCause.VOLUME_UNSERVED, from_s, "")
+            self._write_entry(copy, None, to_s, last.obstacle)
+            last.at_s = to_s
 
     def _note(self, copy: VmCopy, cause: DownCause | None, since_s: float) -> None:
         key = copy.host, copy.vm

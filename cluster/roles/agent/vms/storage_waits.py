@@ -6,6 +6,7 @@ import math
 from collections.abc import Collection, Iterable, Sequence
 
 from cluster.roles.agent.vms.vm_copy import VmCopy
+from cluster.rpc.v1.storage_pb2 import RenewReply
 from cluster.runtime.hooks import Event
 from fusion.availability.guest_record.entries import DownCause
 
@@ -29,6 +30,9 @@ class StorageWaits:
         self.changed = Event[[]]()
         #: Called whenever a renewal shows that waits begin, last or end.
         self.checked = Event[[]]()
+        #: Called with a copy, and the beginning and the end of a wait that is over already.
+        self.stalled = Event[[VmCopy, float, float]]()
+        self._short_stall_ids: dict[str, float] = {}  # of the last one, by pool
 
     def note_request(self, array: str, now_s: float) -> None:
         self._check_silence(array, now_s)
@@ -51,6 +55,14 @@ class StorageWaits:
             self.changed()
         if is_change or unserved:
             self.checked()
+
+    def note_short_stall(
+        self, pool: str, now_s: float, asked: Sequence[VmCopy], stall: RenewReply.ShortStall
+    ) -> None:
+        if self._short_stall_ids.get(pool) != stall.id:
+            self._short_stall_ids[pool], to_s = stall.id, now_s - stall.age_s
+            for copy in asked:
+                self.stalled(copy, to_s - stall.lasted_s, to_s)
 
     def silent_arrays(self) -> set[str]:
         """Return the arrays that do not answer; callable from any thread."""

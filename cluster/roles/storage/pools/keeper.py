@@ -11,7 +11,8 @@ from cluster.files.pool_states import state_to_text
 from cluster.roles.storage.pools.records import PoolRecords
 from cluster.roles.storage.store import ArrayStore
 from cluster.rpc.v1.pools_pb2 import PoolStates
-from cluster.runtime.clock import Clock, calendar_s
+from cluster.rpc.v1.storage_pb2 import RenewReply
+from cluster.runtime.clock import ROUNDING_S, Clock, calendar_s
 from cluster.runtime.hooks import Event
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import SkipConditions
@@ -71,6 +72,10 @@ class PoolKeeper:
         self.withdrawn = self._departed(Departure.ANNOUNCED)
         #: Called when ``on_no_side`` has changed.
         self.withdrawn_changed = Event[[]]()
+        #: Beginning and end of the last stall after a clean stop, on the calendar.
+        self._short_stall_s = -math.inf, -math.inf
+        #: Time after that end for which renewals are told of it.
+        self._told_s = 2 * renewal_s
         self._outvoted: set[str] = set()
         #: Whether the models ignore hosts and time, as a forecast needs during its launch.
         self._paused = not stored and any(it.spec.state.paused for it in self.pools.values())
@@ -103,6 +108,33 @@ class PoolKeeper:
             conditions.expect("a pool is stalling", due_in_s)
         else:
             conditions.schedule(due_in_s)
+        if self.past_short_stall():
+            conditions.busy_with("hosts are learning of a stall")
+
+    def short_stall_left_s(self) -> float:
+        """Return the rest of the stall after a clean stop, if volumes wait for nothing else."""
+        end_s = self._short_stall_s[1]
+        if (left_s := end_s - calendar_s(self._clock)) <= 0.0:
+            return 0.0
+        (pool,) = self.pools.values()
+        is_all = pool.now_s + pool.stall_left_s() <= end_s + ROUNDING_S
+        return left_s if is_all and pool.condition is Condition.STALLED else 0.0
+
+    def past_short_stall(self) -> RenewReply.ShortStall | None:
+        """Return the stall after a clean stop, if it has just ended."""
+        from_s, to_s = self._short_stall_s
+        age_s = calendar_s(self._clock) - to_s
+        is_recent = 0.0 <= age_s < self._told_s
+        return (
+            RenewReply.ShortStall(id=to_s, lasted_s=to_s - from_s, age_s=age_s)
+            if is_recent
+            else None
+        )
+
+    async def outlast_short_stall(self) -> None:
+        """Hold a write that would otherwise be repeated only long after that stall."""
+        if left_s := self.short_stall_left_s():
+            await self._clock.sleep(left_s + ROUNDING_S)
 
     def is_due(self, within_s: float) -> bool:
         """Return whether an update would find a silent host, or a model changes within a time."""
@@ -187,10 +219,19 @@ class PoolKeeper:
                 for each in pools:
                     each.set_witness(answers=answers)
 
-    def note_renewal(self, hosts: Iterable[str]) -> None:
+    def note_renewal(
+        self, hosts: Iterable[str], without: Collection[str] = (), awaiting: Iterable[str] = ()
+    ) -> None:
+        """Hear ``hosts``, of which some are ``without`` their controllers, or ``awaiting`` them."""
         self.update()
         now_s = self._clock.now()
         own = [host for host in hosts if host in self._of_host]
+        if without or awaiting:
+            left = self._departed(Departure.SILENT) | self.withdrawn
+            down = {*without, *left.intersection(awaiting)}.intersection(own)
+            own = [host for host in own if host not in down]
+            self._silence.expire(down, now_s - ROUNDING_S)
+            self.update()
         back = [it for it in own if not self._silence.is_heard(it) and it not in self.withdrawn]
         if arrived := [host for host in own if host in self._silence.awaited]:
             with self._store.transaction():
@@ -208,12 +249,15 @@ class PoolKeeper:
         self._silence.expire(stopped_hosts, self._clock.now())
 
     def hold(self, host: str) -> None:
-        """Take a host out without a stall, until it is released."""
+        """Take a host out by a clean stop, until it is released."""
         self.withdrawn.add(host)
         self.withdrawn_changed()
         with self.changing([host]) as pools:
             for pool in pools:
-                pool.leave([host], Departure.ANNOUNCED)
+                was_served = pool.living_condition.served
+                pool.stop(host)
+                if was_served and pool.spec.clean_stall_s and (left_s := pool.stall_left_s()):
+                    self._short_stall_s = pool.now_s, pool.now_s + left_s
 
     def release_all_but(self, withdrawn: Collection[str]) -> None:
         released = sorted(self.withdrawn.difference(withdrawn))

@@ -38,7 +38,8 @@ class PoolService(ArrayPoolsServicer):
             if pool.condition is not Condition.HEALTHY or pool.absences:
                 reply.pools.append(status_of(name, pool))
             for waiting, end_s in self._rebuild_estimators[name].ends_of_waits(pool).items():
-                reply.ends.add(datastore=name, condition=waiting, left_s=end_s - pool.now_s)
+                end = reply.ends.add(datastore=name, condition=waiting, left_s=end_s - pool.now_s)
+                end.is_short = bool(keeper.short_stall_left_s())
         if request.version != keeper.version and keeper.unserved:
             for vm in dict.fromkeys([*self._volumes, *self._volumes.shares]):
                 for index, volume in self._volumes.attached_to(vm).items():

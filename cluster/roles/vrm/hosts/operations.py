@@ -422,6 +422,8 @@ class HostOperations:
         if vms is not VmsOfHost.ABANDON:
             await self.pairs.release_standbys(host)
             self.checks.check_management(host, vms)  # the other VRM may have failed meanwhile
+            if self.pools.has_controller(host):  # its stop would stall the pool
+                await self.pools.announce(host)
             await self.own_vms.stop_all(host, task)
             await self.pools.announce(host)
         self.checks.check_vms(host, vms)

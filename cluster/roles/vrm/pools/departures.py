@@ -39,6 +39,10 @@ class PoolDepartures:
             if pool.kind is not PoolKind.LOCAL and host.name in pool.hosts
         ]
 
+    def has_controller(self, host: Host) -> bool:
+        specs = self.watch.client.specs
+        return any(host.name in dict(specs[name].controllers) for name in self.pools_of(host))
+
     async def check(self, host: Host, *, stops_vms: bool = False, for_good: bool = False) -> None:
         """Raise ``Refused`` if ``host`` could not leave now, before any VM is moved for that."""
         for pool in self.pools_of(host):

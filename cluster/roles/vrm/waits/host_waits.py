@@ -16,7 +16,7 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
-from fusion.policy.availability.restart_plan import RestartPlan, Starter, why_no_ha
+from fusion.policy.availability.restart_plan import RestartPlan, Starter, controller_boot, why_no_ha
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -44,6 +44,7 @@ class HostWaits:
         self._core = core
         self._boots = boots
         self._after_resets = cache(boots.boot_after_resets)
+        self._controller_boot = cache(lambda it: controller_boot([it], core.inventory.datacenter))
         self._named = cache(self._survey_named)
         self._of_cluster = cache(lambda name: self._survey(core.inventory.hosts_of(name)))
 
@@ -111,7 +112,8 @@ class HostWaits:
         if not hosts.are_up_or_booting:
             return wait
         if hosts.booting:
-            return _for_boot(wait.vm, hosts.booting[-1])
+            steps = self._controller_boot(wait.subject)
+            return _for_boot(wait.vm, hosts.booting[-1]).followed_by(*steps)
         # The pool notices the return of a host at its next renewal.
         recent_s = self._core.clock.now() - 2 * datacenter.renewal_s
         boots = (self._core.waits.find(wait.vm, WaitCause.HOST_BOOT, name) for name in names)

@@ -176,7 +176,8 @@ class RestartEstimator:
 def _with_disk_timeout(vm: Vm, wait: Wait) -> Wait:
     """Promise no return to a guest that has timed out while it waits for its storage."""
     has_timed_out = vm.guest_fault == GUEST_FAULT_DISK_TIMEOUT and vm.state is not VmState.UNKNOWN
-    if has_timed_out and wait.cause in (*_OF_ARRAYS, WaitCause.POOL_STALL, WaitCause.POOL_BLOCKED):
+    of_pools = WaitCause.POOL_STALL, WaitCause.POOL_BLOCKED, WaitCause.CONTROLLER_BOOT
+    if has_timed_out and wait.cause in (*_OF_ARRAYS, *of_pools):
         return wait.followed_by(Step(WaitCause.DISK_TIMEOUT, vm.name, math.inf))
     return wait
 

@@ -82,6 +82,7 @@ from fusion.chaos.experiment.service_outages import present_gauges, service_resu
 from fusion.chaos.experiment.shortages import Shortage
 from fusion.chaos.experiment.spec import Selector
 from fusion.health.host_vms import watched_vms
+from fusion.policy.launch_space import frozen_at_launch
 from fusion.spec import ClientSpec, Datacenter
 from fusion.vms.guest.client_log import SkippedRequests
 
@@ -690,8 +691,9 @@ class Observer:
             await self._clock.sleep(interval_s / 2)
         datacenter, states = self.datacenter, services.final_states()
         sharing_disks = {vm for cluster in datacenter.guest_clusters for vm in cluster.vms}
+        frozen = frozen_at_launch(datacenter)
         return service_results(
-            datacenter.services, states, self.gateway_zero_s, lasts_s, sharing_disks
+            datacenter.services, states, self.gateway_zero_s, lasts_s, sharing_disks, frozen=frozen
         )
 
     async def _read_for_services(self, services: ObservedServices) -> None:

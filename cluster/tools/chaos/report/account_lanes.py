@@ -25,6 +25,7 @@ _STYLES = {
         (WaitCause.MANAGEMENT, WaitCause.HOST_BOOT, WaitCause.SITE_RECOVERY), "phase-5"
     ),
     **dict.fromkeys((WaitCause.POOL_STALL, WaitCause.ARRAY_BOOT), "phase-6"),
+    WaitCause.CONTROLLER_BOOT: "phase-6",
 }
 _BY_ENDING = {
     Ending.TIMER: "coming",
@@ -40,6 +41,7 @@ OF_STORAGE = (
     WaitCause.NO_STORAGE,
     WaitCause.ARRAY_TAKEOVER,
     WaitCause.ARRAY_BOOT,
+    WaitCause.CONTROLLER_BOOT,
 )
 
 

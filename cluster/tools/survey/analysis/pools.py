@@ -9,6 +9,7 @@ from cluster.tools.survey.analysis.side_effects import affected_hosts
 from fusion.chaos.faults.kinds import FailureMode, PartyRole
 from fusion.policy.planned_pools import add_shared_volumes, pools_at_launch
 from fusion.spec import Datacenter, VmSpec
+from fusion.storage.controllers import hosts_served_by
 from fusion.storage.pool_outages import PoolOutage, outages_of
 from fusion.storage.pool_spec import Condition, PoolKind, volume_key
 from fusion.storage.replication import Pool
@@ -36,8 +37,9 @@ class Pools:
         for at_s, failure in failures:
             destroys = failure.part.role == DISKS
             hosts = self.taken_by(failure)
+            keeps_own_disks = failure.cuts_storage or failure.part.role == "VM"
             noticed_s = 0.0 if destroys else silent_after_s(renewal_s) - renewal_s / 2
-            for name, first in (self._shared if failure.cuts_storage else self._all).items():
+            for name, first in (self._shared if keeps_own_disks else self._all).items():
                 if not hosts.isdisjoint(first.spec.hosts):
                     pool = found[name] = found.get(name) or first.copy()
                     pool.advance(at_s + noticed_s)
@@ -46,6 +48,8 @@ class Pools:
 
     def taken_by(self, failure: Failure) -> set[str]:
         """Return the hosts whose disks a pool surely lacks during ``failure``."""
+        if failure.part.role == "VM":
+            return hosts_served_by(self._datacenter, failure.part.name)
         hangs = failure.kind.spec.causes(FailureMode.HANG, PartyRole.HOST)
         takes = failure.deadly or failure.cuts_storage or hangs
         return set(affected_hosts(self._datacenter, failure)) if takes and self._all else set()

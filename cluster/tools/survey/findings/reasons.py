@@ -42,6 +42,7 @@ _OBSTACLES = (
     WaitCause.QUEUE,
     WaitCause.MANAGEMENT,
     WaitCause.HOST_BOOT,
+    WaitCause.CONTROLLER_BOOT,
     WaitCause.NO_ROOM,
     WaitCause.NO_QUORUM,
 )

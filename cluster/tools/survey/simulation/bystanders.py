@@ -17,6 +17,7 @@ from cluster.tools.survey.analysis.side_effects import affected_hosts, also_conc
 from fusion.chaos.experiment.shortcut_errors import PROMPT
 from fusion.chaos.faults.kinds import FailureMode, PartyRole
 from fusion.spec import ClientSpec, Datacenter
+from fusion.storage.controllers import hosts_served_by
 from fusion.vms.guest.client_log import RequestOutcome
 
 
@@ -153,6 +154,8 @@ def _arrays_that_may_stall(
     datacenter: Datacenter, failures: Sequence[Failure], hosts: set[str]
 ) -> set[str]:
     """Return the pools with disks on ``hosts``, and the arrays with a datastore that fills up."""
+    vms = (failure.part.name for failure in failures if failure.part.role == "VM")
+    hosts = hosts.union(*(hosts_served_by(datacenter, vm) for vm in vms))
     stalling = {name for name, pool in datacenter.pools.items() if hosts.intersection(pool.hosts)}
     full = _full_datastores(failures)
     for array in datacenter.arrays:
