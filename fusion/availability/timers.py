@@ -69,7 +69,8 @@ def _whose(name: str, changed: Sequence[str]) -> str:
         remark = "" if "storage.lease" in changed else f" (with an assumed lease of {lease.value})"
         whose = f"{PLATFORMS[name].title}'s{remark}"
     else:
-        whose = f"{PLATFORMS[name].title}'s (not counting the election of a new master)"
+        election = format_duration(PLATFORMS[name].election_s)
+        whose = f"{PLATFORMS[name].title}'s (plus {election} if the HA master is lost)"
     if changed:
         whose += f", except for {', '.join(key.removeprefix('clusters.') for key in changed)}"
     return f"timers are {whose}"

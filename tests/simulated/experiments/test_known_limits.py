@@ -135,10 +135,22 @@ def test_an_observation_names_the_limit(tmp_path):
 
 def test_a_survey_leaves_the_trials_open_that_meet_a_limit(tmp_path):
     _, case = CASES[space.full_at_launch]
-    (tmp_path / "dc.yaml").write_text(json.dumps(case.file))
+    other = vm("web", 2, "h2", volumes=[{"size": "1GiB", "datastore": "new"}])
+    more = {
+        "vms": [*case.file["vms"], other],
+        "services": [{"name": "s", "needs": [{"all": "web"}]}],
+    }
+    (tmp_path / "dc.yaml").write_text(json.dumps(case.file | more))
     code, output = fusion("chaos", "survey", str(tmp_path / "dc.yaml"), "--quick", "--json")
     assert code == 3
     assert [it.partition(" (")[0] for it in json.loads(output)["inconclusive"]] == ["host h1 dies"]
+
+
+def test_a_survey_names_the_datastore_that_keeps_a_service_down(tmp_path):
+    _, case = CASES[space.full_at_launch]
+    (tmp_path / "dc.yaml").write_text(json.dumps(case.file))
+    code, output = fusion("chaos", "survey", str(tmp_path / "dc.yaml"), "--quick", "--json")
+    assert (code, "app (datastore old full" in output) == (2, True)
 
 
 def test_every_limit_has_a_case():

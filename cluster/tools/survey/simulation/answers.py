@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cluster.tools.survey.analysis.harm import FIRST_S, TrialResult
 from fusion.errors import Refused
+from fusion.health.vm_fates.words import format_still_down
 
 
 def check_answers(result: TrialResult) -> None:
@@ -13,8 +14,15 @@ def check_answers(result: TrialResult) -> None:
     for name, harm in result.harms.items():
         for step in harm.steps:
             if step.from_s <= FIRST_S / 2 and step.to_s >= FIRST_S:
-                raise Refused(
-                    f"{name} doesn't respond even without a failure: requests don't reach "
-                    f"'{step.reason}'; add clients with a port that its security groups allow or, "
-                    "if only other VMs may reach it, reference their traffic with 'over'"
-                )
+                why = _why(result, step.reason)
+                raise Refused(f"{name} doesn't respond even without a failure: {why}")
+
+
+def _why(result: TrialResult, need: str) -> str:
+    since_start = (it for it in result.fates if it.longest_s > result.observed_s - FIRST_S / 2)
+    if down := [fate for fate in since_start if fate.is_down]:
+        return format_still_down(down)
+    return (
+        f"requests don't reach '{need}'; add clients with a port that its security groups allow "
+        "or, if only other VMs may reach it, reference their traffic with 'over'"
+    )

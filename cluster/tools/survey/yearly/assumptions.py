@@ -20,7 +20,6 @@ from fusion.chaos.faults.uplinks import physical_switches_of
 from fusion.networks.gateway import top_switches
 from fusion.policy.balancing.estimates import sampled_every_s
 from fusion.policy.planned_pools import pools_at_launch
-from fusion.settings.platforms import election_s
 from fusion.settings.services import vms_of
 from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
@@ -58,7 +57,6 @@ def assumptions_of(
         "Downtime is for an average year, starting from the initial VM placement. Its range is a "
         "90 % confidence interval that reflects the uncertainty in the failure rates.",
         f"The {timers_of(datacenter)}.",
-        *_election(datacenter),
         *_hosts_that_stay_on(datacenter),
         *facts,
         *_storage(datacenter),
@@ -77,7 +75,6 @@ def assumptions_of_deaths(datacenter: Datacenter, facts: Sequence[str]) -> tuple
     """Return what a quick survey takes for granted, and what it leaves out."""
     return (
         f"The {timers_of(datacenter)}.",
-        *_election(datacenter),
         *_hosts_that_stay_on(datacenter),
         *facts,
         *_storage(datacenter),
@@ -164,11 +161,6 @@ def _rates(rates: Sequence[FailureRate]) -> Iterator[str]:
             f"Rates and repair times are {defaults}; set failure_rates in the file to override "
             "them."
         )
-
-
-def _election(datacenter: Datacenter) -> Iterator[str]:
-    if lasts_s := election_s(datacenter.platform):
-        yield f"If a lost host is the HA master, restarts take {format_duration(lasts_s)} longer."
 
 
 def _hosts_that_stay_on(datacenter: Datacenter) -> Iterator[str]:

@@ -191,7 +191,7 @@ def needs(**group):
         (needs(majority=2), '2 is not text; for example, majority: "db-*"'),
         (needs(majority="db-*", primary="db-*"), "a majority that elects a leader"),
         (needs(vms="db-*"), "any, all, majority or primary, or {at_least: 2, of: web-*}"),
-        ({"storage": {"arrays": [{"name": "san", "rack": "a"}]}}, "add an array_crash fault"),
+        ({"storage": {"rack": "a"}}, "set the rack in each storage.arrays entry"),
         ({"storage": {"arrays": [{"name": "san", "mirror": "b"}]}}, "with standby: true"),
         (
             {"services": [*DATACENTER["services"], {"name": "web", "needs": [{"any": "records"}]}]},
@@ -288,14 +288,6 @@ def test_clients_and_traffic_take_the_wildcards_of_services(vms, tmp_path):
 def test_wildcards_count_towards_the_limit_of_clients(wildcard, entries, is_refused):
     vms = [{"name": "db-{}", "count": 1000}, {"name": "web"}]
     assert bool(excesses({"vms": vms, "clients": [{"vms": wildcard}] * entries})) == is_refused
-
-
-@pytest.mark.parametrize("more", [[], [{"kind": "array_crash", "targets": "san-1"}]])
-def test_the_loss_of_a_rack_says_that_arrays_were_spared(more, tmp_path):
-    faults = [{"kind": "host_crash", "targets": {"rack": "room-a"}}, *more]
-    _, output = fusion("chaos", "run", written(tmp_path, faults=faults, duration="20s", **PASSES))
-    assert "host_crash on esx-1" in output
-    assert ("no rack contains san-1" in output) == (not more)
 
 
 def test_hosts_with_the_same_name_cause_no_mistake_about_their_racks(tmp_path):
@@ -466,16 +458,6 @@ def said_by(tmp_path, datacenter=None, **changes):
     )
 
 
-def test_the_fault_for_the_arrays_of_a_rack_can_be_pasted(tmp_path):
-    faults = [{"kind": "host_crash", "at": "2s", "targets": {"rack": "room-a"}}]
-    added = re.search(
-        r"add the fault ({.*?})", said_by(tmp_path, faults=faults, duration="9s", **PASSES)
-    )
-    output = said_by(tmp_path, faults=[*faults, yaml.safe_load(added[1])], duration="9s")
-    assert "array_crash on san-1 at 2s" in output
-    assert "assigned to racks" not in output
-
-
 @pytest.mark.parametrize(("lasts", "is_said"), [({}, True), ({"lasts": "20s"}, False)])
 def test_more_time_is_not_the_advice_for_a_failover_without_storage(lasts, is_said, tmp_path):
     crash = {"kind": "host_crash", "at": "2s", "targets": {"leader_of": "records"}}
@@ -516,15 +498,16 @@ def test_the_summary_names_the_stall_of_a_pool(tmp_path):
 @pytest.mark.parametrize(
     ("storage", "said"),
     [
-        ({"standby": True}, ["{kind: array_node_crash, at: 2s, lasts: 3s, targets: san-1-a}"]),
+        ({}, ["array_crash on san-1"]),
+        ({"standby": True}, ["array_node_crash on san-1-a", "array_node_crash on san-1-b"]),
         ({"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}, []),
     ],
 )
-def test_the_fault_for_a_rack_fits_the_storage(storage, said, tmp_path):
+def test_the_only_rack_takes_its_arrays(storage, said, tmp_path):
     changes = fault(at="2s", lasts="3s", targets={"rack": "room-a"}) | {"duration": "6s"} | PASSES
     output = said_by(tmp_path, {"storage": storage}, **changes)
     assert "host_crash on esx-1" in output
-    assert re.findall("add the fault ({.*?})", output) == said
+    assert re.findall(r"fault: (array\w+ on \S+) at", output) == said
 
 
 def in_rooms(first, second):
