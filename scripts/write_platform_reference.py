@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
-from fusion.settings.platforms import PLATFORMS, TYPICAL, Default
+from fusion.settings.platforms import OF_CONTAINERS, PLATFORMS, TYPICAL, Default
 
 PAGE = Path(__file__).parent.parent / "docs" / "features" / "platforms.md"
 FIRST, AFTER = "\n### ", "\n## Limits\n"
@@ -19,6 +19,7 @@ def reference() -> str:
 
 def _tables() -> Iterator[str]:
     yield from _table("Typical values", TYPICAL)
+    yield from _table("Typical values of containers", OF_CONTAINERS)
     for name, platform in PLATFORMS.items():
         own = {key: it for key, it in platform.defaults.items() if it != TYPICAL.get(key)}
         yield from _table(f"Defaults of `{name}`", own)

@@ -256,6 +256,8 @@ def _reader_of_record(kind: Any) -> _Reader:
     def read(value: Any) -> Any:
         if former and isinstance(value, dict):
             value = {key: item for key, item in value.items() if key not in former}
+        if kind is Datacenter and isinstance(value, dict):
+            value = _without_container_remarks(value)
         facts = read_values(value)
         try:
             return kind(**facts)
@@ -263,6 +265,14 @@ def _reader_of_record(kind: Any) -> _Reader:
             raise _Mistake(f": incomplete ({error})") from None
 
     return read
+
+
+def _without_container_remarks(tree: dict[str, Any]) -> dict[str, Any]:
+    """Drop a kind of unknown fact that versions up to 0.6 have. Those VMs still migrate live."""
+    if not isinstance(unknowns := tree.get("unknowns"), list):
+        return tree
+    kept = [it for it in unknowns if not (isinstance(it, dict) and it.get("kind") == "containers")]
+    return tree | {"unknowns": kept}
 
 
 def _reader_of_values(hints: Mapping[str, Any]) -> _Reader:

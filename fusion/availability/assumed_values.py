@@ -13,7 +13,7 @@ from fusion.availability.written_keys import (
     takeover_key,
     written_key,
 )
-from fusion.settings.guest_defaults import DEMO_GUEST
+from fusion.settings.guest_defaults import DEMO_GUEST, guest_defaults
 from fusion.settings.platforms import (
     ARRAY_BOOT_KEY,
     ARRAY_TAKEOVER_KEY,
@@ -78,11 +78,15 @@ def assumed_values(site: Datacenter, key: str) -> dict[str, float]:
     guess = GUESSES[key]
     usual = (default_s if guess.is_duration else default_of)(site.platform, key, guess.default)
     written = frozenset(site.written_keys)
+    own: dict[str, float] = {}
+    if key == "vms.boot":
+        boot_s = guest_defaults(site.platform, container=True).boot_s
+        own = {vm.spec.name: boot_s for vm in site.vms if vm.spec.container}
     # Another value than the default was chosen too: by an order, or in an older saved state.
     return {
         owner: value
         for owner, value in _values(site)[key].items()
-        if value == usual and written_key(key, owner) not in written
+        if value == own.get(owner, usual) and written_key(key, owner) not in written
     }
 
 

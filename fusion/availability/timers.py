@@ -102,6 +102,7 @@ def _responses(site: Datacenter) -> dict[str, set[object]]:
         "clusters.restarts_per_host": {each.restarts_per_host for each in site.clusters},
         "clusters.restart_timeout": {each.restart_timeout_s for each in site.clusters},
         "clusters.autostart_timeout": {each.autostart_timeout_s for each in site.clusters},
+        "clusters.autostart_gap": {each.autostart_gap_s for each in site.clusters},
         "clusters.unprotected_vms": {each.unprotected_vms for each in site.clusters},
         "clusters.shutdown_policy": {each.shutdown_policy for each in site.clusters},
         "clusters.admission_counts": {

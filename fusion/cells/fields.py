@@ -44,7 +44,7 @@ CLASSES: Mapping[type, FieldClasses] = {
             restarts_per_host protected_vms_per_host protected_vcpus_per_host migration
             power rules isolation_delay_s storage_fault_delay_s unprotected_vms quorum
             counts_used_memory restart_in_steps restart_timeout_s autostart_timeout_s
-            shutdown_policy
+            shutdown_policy autostart_gap_s
         """,
         coupling="balancing memory_overcommit memory_ratio restart_ratio",
         joining_all="policy",  # the user's code sees all hosts
@@ -54,7 +54,7 @@ CLASSES: Mapping[type, FieldClasses] = {
             name cluster vcpus vcpu_mhz cpu workload boot_s shutdown_s ha restart_priority gpu
             pinned_to fault_tolerance numa guest_system auto_scale gpu_shared gpu_percent
             disk_device on_guest_fault labels autostart belongs_to_host disk_timeout_s
-            boot_needs_timeout_s autostart_delay_s
+            boot_needs_timeout_s autostart_delay_s container
         """,
         coupling="""
             volumes disk hibernation boot_needs vnics memory memory_bytes memory_reservation_bytes

@@ -34,11 +34,30 @@ class FleetMigrations:
             row, domains.state_after(row, VmAction.MIGRATE), Guest.WORKING, math.inf
         )
 
+    def shut_down(self, host: str, number: int) -> None:
+        """Shut down the guest of a migrating container, or end it at once if it doesn't work."""
+        domains = self._domains
+        row, key = domains.vm_row(host, number), (domains.host_row(host), number)
+        domains.stopped_to_move.add(key)
+        if domains.vms.guest[row] == Guest.WORKING and key not in domains.faulty:
+            shutdown_s = float(domains.vms.shutdown_s[row])
+            domains.set_phase(row, VmState.MIGRATING, Guest.WORKING, shutdown_s)
+        else:
+            domains.end_guest(row)
+
+    def shutdown_left_s(self, host: str, number: int) -> float:
+        """Return the time until the guest of an unfrozen container has shut down."""
+        domains = self._domains
+        row = domains.vm_row(host, number)
+        is_off = domains.vms.guest[row] == Guest.IDLE
+        return 0.0 if is_off else float(domains.vms.timer_s[row]) - domains.now_s
+
     def end_migration(self, host: str, number: int) -> VmState:
         """Return a VM to its state before the migration, with all of its processor time.
 
-        A guest that crashed during the migration goes on booting. A frozen VM stays frozen and is
-        shown as paused. Nothing happens if the VM does not migrate.
+        A guest that crashed during the migration goes on booting, and a container that was stopped
+        reboots. A frozen VM stays frozen and is shown as paused. Nothing happens if the VM does not
+        migrate.
         """
         domains = self._domains
         row, key = domains.vm_row(host, number), (domains.host_row(host), number)
@@ -47,12 +66,19 @@ class FleetMigrations:
         domains.vms.throttle[row] = 0.0
         suspension = domains.suspended.get(key)
         settled = next_state(vm_id(number), VmState.MIGRATING, VmAction.SETTLED)
-        if (suspension.guest if suspension else domains.vms.guest[row]) == Guest.BOOTING:
+        phase = suspension or domains.suspension_of(row, "")
+        guest, left_s = phase.guest, phase.remaining_s
+        if key in domains.stopped_to_move:
+            domains.stopped_to_move.remove(key)
+            settled = next_state(vm_id(number), settled, VmAction.REBOOT)
+            guest, left_s = Guest.WORKING, left_s if guest is Guest.WORKING else 0.0
+        elif guest is Guest.BOOTING:
             settled = next_state(vm_id(number), settled, VmAction.CRASHED)
         if suspension is None:
-            left_s = float(domains.vms.timer_s[row]) - domains.now_s
-            return domains.set_phase(row, settled, Guest(int(domains.vms.guest[row])), left_s)
-        suspension = domains.suspended[key] = replace(suspension, state=settled, handed_over=False)
+            return domains.set_phase(row, settled, guest, left_s)
+        suspension = domains.suspended[key] = replace(
+            suspension, state=settled, guest=guest, remaining_s=left_s, handed_over=False
+        )
         return domains.begin_phase(row, suspension.shown, Guest.IDLE, math.inf)
 
     def suspend_for_hand_over(self, host: str, number: int) -> VmState:
@@ -146,12 +172,13 @@ class FleetMigrations:
         counters: VmCounters,
         *,
         faulty_for_s: float = 0.0,
+        reboots: bool = False,
     ) -> VmState:
         """Let a VM continue on ``host`` as it ran at the source; it uses the room kept for it.
 
-        Its guest does not boot, unless it was booting, but has a new boot number here (see
-        ``guest``). If no room is kept, the VM is admitted like a started one, or ``Refused``.
-        ``faulty_for_s`` is the age of the fault in ``counters``.
+        Its guest does not boot, unless it was booting or ``reboots``, but has a new boot number
+        here (see ``guest``). If no room is kept, the VM is admitted like a started one, or
+        ``Refused``. ``faulty_for_s`` is the age of the fault in ``counters``.
         """
         domains = self._domains
         host_row = domains.host_row(host)
@@ -162,6 +189,8 @@ class FleetMigrations:
         domains.vms.carry_on(row, counters.used_mhz_s, counters.ready_s)
         domains.vms.added_load[row] = counters.added_load
         domains.vms.hog_bytes_s[row] = counters.hog_bytes_s
+        if reboots:
+            return domains.begin_phase(row, VmState.REBOOTING, Guest.BOOTING, spec.boot_s)
         if counters.booting_s > 0:
             crashed = next_state(vm_id(number), VmState.RUNNING, VmAction.CRASHED)
             return domains.begin_phase(row, crashed, Guest.BOOTING, counters.booting_s)

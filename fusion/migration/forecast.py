@@ -14,6 +14,7 @@ from fusion.migration.precopy import GiveUp, Precopy, PrecopyStep, RoundFacts, S
 from fusion.migration.wire import DEVICE_STATE_BYTES, Cost, Path
 from fusion.settings.guest_memory import GuestMemory
 from fusion.settings.migration import HANDOVER_S, Compression, MigrationSettings
+from fusion.spec import VmSpec
 
 #: Number of pieces in which a round is forecast if pages may be skipped when their turn comes.
 PIECES = 64
@@ -60,6 +61,13 @@ class Guest(NamedTuple):
     pace: float
     hog_bytes_s: float = 0.0
     disk_bytes: int = 0
+    #: Times of the shutdown and the boot of a container, whose memory doesn't move.
+    restart_s: tuple[float, float] | None = None
+
+    @staticmethod
+    def of(vm: VmSpec, pace: float, hog_bytes_s: float = 0.0, disk_bytes: int = 0) -> Guest:
+        restart_s = (vm.shutdown_s, vm.limited_boot_s) if vm.container else None
+        return Guest(vm.memory, vm.memory_bytes, pace, hog_bytes_s, disk_bytes, restart_s)
 
 
 class Piece(NamedTuple):
@@ -79,15 +87,19 @@ type Course = Generator[Piece, tuple[float, Path], PrecopyForecast]
 
 def course_of(guest: Guest, settings: MigrationSettings) -> Course:
     """Yield the pieces of a whole migration."""
-    if settings.overhead_s:
-        yield Piece(wait_s=settings.overhead_s)
+    if before_s := settings.overhead_s if guest.restart_s is None else guest.restart_s[0]:
+        yield Piece(wait_s=before_s)
     disks_s = 0.0
     if guest.disk_bytes:
         disks_s, _ = yield Piece(Cost(wire_bytes=guest.disk_bytes))
+    if guest.restart_s is not None:
+        yield Piece(wait_s=HANDOVER_S)
+        moved_s = before_s + disks_s + HANDOVER_S
+        return PrecopyForecast(moved_s, downtime_s=moved_s + guest.restart_s[1], converges=True)
     ram, precopy = GuestRam(guest.memory, guest.memory_bytes), Precopy(settings, guest.memory_bytes)
     rounds = _Rounds(ram, precopy, settings, guest.pace, guest.hog_bytes_s)
     found = yield from rounds.course(precopy.first_step(), ram.take_all(), Sent())
-    return replace(found, duration_s=settings.overhead_s + disks_s + found.duration_s)
+    return replace(found, duration_s=before_s + disks_s + found.duration_s)
 
 
 def path_of(settings: MigrationSettings, link_bytes_s: float, cores: float = math.inf) -> Path:

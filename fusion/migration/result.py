@@ -15,7 +15,7 @@ class MigrationResult:
 
     duration_s: float
     downtime_s: float | None  # None if the destination never confirmed that the VM runs
-    rounds: int  # including the last one, in which the guest is paused
+    rounds: int  # including the last one, in which the guest is paused; 0 for a container
     sent: Cost  # the memory of all rounds, and the device state
     compression: Compression
     disk_bytes: int = 0
@@ -41,6 +41,9 @@ def timing_phrase(duration_s: float, downtime_s: float | None) -> str:
 
 def transfer_phrases(result: MigrationResult) -> list[str]:
     """Return what the migration copied, and how."""
+    if not result.rounds:
+        disks = [f"{format_size(result.disk_bytes)} of local volumes copied"]
+        return ["restarted as a container", *(disks if result.disk_bytes else ())]
     phrases = [
         f"pre-copy in {format_count(result.rounds, 'round')}",
         f"{format_size(result.sent.zero_bytes)} of zero pages skipped",

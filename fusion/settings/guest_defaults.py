@@ -9,7 +9,13 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from fusion.settings.guest_memory import GuestMemory
-from fusion.settings.platforms import MEMORY_USED_KEY, default_of, default_s, default_takeover_s
+from fusion.settings.platforms import (
+    MEMORY_USED_KEY,
+    default_of,
+    default_s,
+    default_takeover_s,
+    defaults_of,
+)
 from fusion.units import parse_duration, parse_share
 
 #: Profile of guests that name none.
@@ -41,8 +47,11 @@ class GuestDefaults:
 DEMO_GUEST = GuestDefaults()
 
 
-def guest_defaults(platform: str) -> GuestDefaults:
+def guest_defaults(platform: str, *, container: bool = False) -> GuestDefaults:
     """Return the values that the table of ``platform`` has."""
+    if container and (own := defaults_of(platform, container=True)):
+        boot_s, shutdown_s = (parse_duration(own[it].value) for it in ("vms.boot", "vms.shutdown"))
+        return replace(guest_defaults(platform), boot_s=boot_s, shutdown_s=shutdown_s)
     disk_timeout = default_of(platform, "vms.disk_timeout", "never")
     return GuestDefaults(
         boot_s=default_s(platform, "vms.boot", DEMO_GUEST.boot_s),

@@ -36,6 +36,7 @@ _MANAGER = "pve-manager source code"
 _TASK_LOGS = f"{ASSUMED} from published migration logs"
 _SDK = "Java SDK for FusionCompute R6"
 _BOOT_LOGS = f"{ASSUMED} from published boot logs, which show 20 s to 4 min"
+_CONTAINER_TEST = f"{ASSUMED} from a published migration with 11.65 s of downtime"
 _OUTAGE = f"{ASSUMED} from a published outage report"
 _RELATIVES = f"{ASSUMED} from FusionCloud 6.3 and XCP-ng"
 _HEALTH_CHECKS = f"{ASSUMED} from the health checks of SQL Server, Patroni and HAProxy"
@@ -88,6 +89,12 @@ TYPICAL: Mapping[str, Default] = {
     "guest_clusters.takeover": Default("30s", ASSUMED),
 }
 
+#: Values that replace the typical ones for a VM with ``container``.
+OF_CONTAINERS: Mapping[str, Default] = {
+    "vms.boot": Default("5.5s", _CONTAINER_TEST),
+    "vms.shutdown": Default("6s", _CONTAINER_TEST),
+}
+
 PLATFORMS: Mapping[str, Platform] = {
     "vsphere": Platform(
         "vSphere",
@@ -121,6 +128,7 @@ PLATFORMS: Mapping[str, Platform] = {
             "clusters.restarts_per_host": Default(1000, ASSUMED),
             "clusters.restart_timeout": Default("60s", ASSUMED),
             "clusters.autostart_timeout": Default("0s", _MANAGER),
+            "clusters.autostart_gap": Default("3s", _MANAGER),
             "clusters.quorum": Default({"watchdog": "60s"}, _MANUAL),
             "clusters.unprotected_vms": Default("keep", _MANUAL),
             "clusters.shutdown_policy": Default("conditional", _MANUAL),
@@ -136,6 +144,7 @@ PLATFORMS: Mapping[str, Platform] = {
             "clusters.isolation_response",
             "clusters.restart_in_steps",
             "clusters.autostart_timeout",
+            "clusters.autostart_gap",
             "clusters.restarts_per_host",
             "clusters.storage_fault",
             "clusters.storage_fault_delay",
@@ -168,9 +177,10 @@ def platform_named(written: str) -> str:
     return name
 
 
-def defaults_of(platform: str) -> Mapping[str, Default]:
+def defaults_of(platform: str, *, container: bool = False) -> Mapping[str, Default]:
     """Return the defaults of ``platform`` by the path of their keys."""
-    return PLATFORMS[platform].defaults if platform in PLATFORMS else {}
+    defaults = PLATFORMS[platform].defaults if platform in PLATFORMS else {}
+    return {**defaults, **OF_CONTAINERS} if container and defaults else defaults
 
 
 def default_of(platform: str, key: str, otherwise: object = None) -> Any:

@@ -31,7 +31,6 @@ class UnknownKind(StrEnum):
     QDEVICE = "qdevice"  # a cluster that may have one more vote
     AUTOSTART = "autostart"  # a VM that may start with its host
     INITIAL_HOST = "initial_host"  # a VM that may run on any host of its cluster
-    CONTAINERS = "containers"  # a VM that is really a container
     MHZ = "mhz"  # a host
     MEMORY_USED = "memory_used"  # a cluster whose VMs have estimates
     HOST_MEMORY = "host_memory"  # a host that uses more memory than the file accounts for

@@ -35,7 +35,7 @@ _OF_CAPACITY = (
 )
 
 #: Kinds that matter to no failure.
-_OF_PLANNED_WORK = (UnknownKind.CONTAINERS, UnknownKind.MHZ, UnknownKind.CAPACITY)
+_OF_PLANNED_WORK = (UnknownKind.MHZ, UnknownKind.CAPACITY)
 
 #: Kinds that matter only to link faults.
 _OF_LINK_FAULTS = (UnknownKind.PREFERRED_HOST, UnknownKind.STORAGE_FAULT)

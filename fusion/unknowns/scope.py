@@ -41,8 +41,6 @@ class Scope:
     asked: Set[str] | None = None
     #: VMs that were on the failed hosts; None if that can be any VM of their clusters.
     residents: Set[str] | None = None
-    #: VMs that were migrated.
-    migrated: Set[str] = frozenset()
     #: Whether volumes were moved or cloned.
     copies_data: bool = False
     #: Clusters in which VMs lacked room.
@@ -134,7 +132,6 @@ def _concerned(
         UnknownKind.QDEVICE: _without_majority(scope, site),
         UnknownKind.AUTOSTART: failed_vms if scope.hosts_return else set(),
         UnknownKind.INITIAL_HOST: _vms_of(clusters, site) & asked,
-        UnknownKind.CONTAINERS: scope.migrated & asked,
         UnknownKind.MHZ: set(),  # loads are shares of the same speed
         UnknownKind.MEMORY_USED: scope.full_clusters | clusters_of(scope.evacuated, site),
         UnknownKind.HOST_MEMORY: tight_hosts | absent,  # it may be VMs that need room

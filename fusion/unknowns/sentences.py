@@ -35,7 +35,6 @@ _SENTENCES = {
     UnknownKind.QDEVICE: "QDevice unknown, assumed to be absent in cluster {names}",
     UnknownKind.AUTOSTART: "unknown onboot setting, assumed off for {names}",
     UnknownKind.INITIAL_HOST: "actual host unknown, so the model chose one for {names}",
-    UnknownKind.CONTAINERS: "containers assumed to migrate live rather than restart: {names}",
     UnknownKind.MHZ: "CPU speed unknown, assumed to be {details} on {hosts}",
     UnknownKind.MEMORY_USED: "VM memory usage unknown, estimated in cluster {names}",
     UnknownKind.HOST_MEMORY: "{memory} used on {hosts} isn't counted: no listed VM accounts for it",

@@ -150,7 +150,7 @@ def test_a_state_of_a_design_keeps_its_keys() -> None:
     assert cluster.admission.counts_reservations
     assert saved.move_bytes_s == 100 << 20
     assumed = {(each.kind, each.name) for each in saved.unknowns}
-    assert {("capacity", "shared"), ("containers", "build"), ("measured_dom0", "h1")} <= assumed
+    assert {("capacity", "shared"), ("measured_dom0", "h1")} <= assumed
 
     with Datacenter.simulate(DESIGN) as dc:
         dc.run(30)

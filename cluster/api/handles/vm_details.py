@@ -128,6 +128,8 @@ class VmFields(Fields):
     workload: Workload
     boot_s: float
     shutdown_s: float
+    #: Whether it restarts to migrate.
+    container: bool
     #: Whether high availability restarts it after a failure.
     ha: bool
     autostart: bool

@@ -147,6 +147,7 @@ class VmOptions(TypedDict, total=False):
     percent: float | str
     boot: Duration
     shutdown: Duration
+    container: bool
     cpu_shares: int | None
     cpu_limit: Frequency | None
     cpu_reservation: Frequency | None
@@ -211,6 +212,7 @@ class Vms(Collection[Vm]):
         percent: float | str = 10,
         boot: Duration | None = None,
         shutdown: Duration | None = None,
+        container: bool = False,
         cpu_shares: int | None = None,
         cpu_limit: Frequency | None = None,
         cpu_reservation: Frequency | None = None,
@@ -237,7 +239,8 @@ class Vms(Collection[Vm]):
 
         ``cluster`` is required if there are several. ``boot``, ``shutdown``, ``memory_used`` (a
         size or a share) and ``memory_profile`` work as in the file, and default to the platform's
-        values. The other options are the same as for ``Vm.set``.
+        values. A ``container`` restarts to migrate. The other options are the same as for
+        ``Vm.set``.
         """
         name = values.name(name, "name")
         cluster = optional_name(self._driver, cluster, Cluster, "cluster")

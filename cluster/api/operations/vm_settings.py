@@ -109,6 +109,7 @@ class NewVmSettings(VmSettings):
     percent: float | str = 10
     boot: Duration | None = None
     shutdown: Duration | None = None
+    container: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -140,6 +141,7 @@ def new_vm(name: str, settings: NewVmSettings) -> common.VmSpec:
         workload=Constant(quantities.percent(settings.percent, "--percent")),
         boot_s=values.duration(settings.boot or 0, "--boot"),
         shutdown_s=values.duration(settings.shutdown or 0, "--shutdown"),
+        container=values.switch(settings.container, "--container"),
     )
     written = deepcopy(vm_to_message(with_defaults))
     _write_settings(written, settings)

@@ -238,6 +238,9 @@ class CreateOptions:
         str | None,
         typer.Option(metavar="TIME", help="Guest shutdown time. Default: the platform's."),
     ] = None
+    container: Annotated[
+        bool, typer.Option("--container", help="Create a container, which restarts to migrate.")
+    ] = False
 
 
 @dataclass(frozen=True)

@@ -63,6 +63,9 @@ def percent(share: float | None) -> str:
 
 
 def forecast_sentence(forecast: Row) -> str:
+    if not forecast["rounds"]:
+        downtime = format_duration(forecast["downtime_s"])
+        return f"The container would restart on its new host, with {downtime} of downtime."
     size, network = format_size(forecast["raw_bytes"]), format_size(forecast["wire_bytes"])
     sentence = (
         f"It would take {format_duration(forecast['duration_s'])} and {forecast['rounds']} "

@@ -62,6 +62,7 @@ def vm_facts(vm: vrm.Vm, pair: Row | None) -> dict[str, str]:
         ),
         **({"NUMA": numa_text(numa_from_message(spec.numa))} if spec.HasField("numa") else {}),
         "Guest": _guest(vm),
+        **({"Container": "yes, so it restarts to migrate"} if spec.container else {}),
         "HA": "on, if its cluster has HA" if spec.ha else ha_off,
         **vm_ft_facts(spec.name, pair),
         "Autostart": _autostart(spec),

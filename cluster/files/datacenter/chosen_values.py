@@ -25,6 +25,7 @@ class ChosenValues:
         self._platform = site.platform
         self._written = frozenset(site.written_keys)
         self._guest = guest_defaults(site.platform)
+        self._container = guest_defaults(site.platform, container=True)
         self.with_programs = {it.vm for it in site.programs.vms} if site.programs else set()
 
     def of_host(self, host: HostSpec) -> dict[str, Any]:
@@ -46,7 +47,7 @@ class ChosenValues:
         return self._chosen(f"guest_clusters.{cluster.name}", values)
 
     def of_vm(self, vm: VmSpec) -> dict[str, Any]:
-        usual, place = self._guest, f"vms.{vm.name}"
+        usual, place = self._container if vm.container else self._guest, f"vms.{vm.name}"
         timeout_s = 0.0 if vm.name in self.with_programs else usual.disk_timeout_s
         values = {
             "boot": (vm.boot_s, usual.boot_s),

@@ -47,7 +47,7 @@ _RESTART_RATIO = f"{_OVERCOMMIT}.restart_ratio"
 _OF_CLUSTER = (
     *("restarts_per_host", "isolation_delay_s", "storage_fault_delay_s", "unprotected_vms"),
     *("quorum", "memory_overcommit", "memory_ratio", "restart_ratio", "counts_used_memory"),
-    *("restart_timeout_s", "autostart_timeout_s", "shutdown_policy"),
+    *("restart_timeout_s", "autostart_timeout_s", "autostart_gap_s", "shutdown_policy"),
 )
 
 
@@ -145,7 +145,7 @@ def as_tree(keys: _Keys) -> dict[str, Any]:
 
 def _vm(spec: VmSpec, chosen: ChosenValues, platform: str) -> VmSpec:
     """Return a VM with the defaults of ``platform`` for the keys that it has not set."""
-    own, usual = chosen.of_vm(spec), guest_defaults(platform)
+    own, usual = chosen.of_vm(spec), guest_defaults(platform, container=spec.container)
     memory = spec.memory
     if "memory_used" not in own:
         has_profile = "memory_profile" in own
@@ -211,6 +211,7 @@ def _cluster_keys(cluster: ClusterSpec) -> _Keys:
         "clusters.restarts_per_host": cluster.restarts_per_host,
         "clusters.restart_timeout": cluster.restart_timeout_s,
         "clusters.autostart_timeout": cluster.autostart_timeout_s,
+        "clusters.autostart_gap": cluster.autostart_gap_s,
         "clusters.isolation_delay": cluster.isolation_delay_s,
         "clusters.storage_fault_delay": cluster.storage_fault_delay_s,
         "clusters.unprotected_vms": cluster.unprotected_vms.value,

@@ -189,6 +189,7 @@ class Vm:
     assumed_peak: str = ""
     is_pinned: bool = False  # only its host reaches one of its disks
     belongs_to_host: bool = False
+    is_container: bool = False
     volumes: tuple[Volume, ...] = ()
     networks: tuple[str, ...] = ()
     ha: bool = True

@@ -341,15 +341,10 @@ def _vm(
         volumes=(Volume(disk, datastore),) if disk else (),
         group=str(vmid),
         identity=str(vmid),
-        remarks=["a container in the export"] if resource["type"] == "lxc" else [],
+        is_container=resource["type"] == "lxc",
     )
     if _word(resource, "status") not in ("running", "stopped"):
         inventory.assume_state(vm, cells.text(resource.get("status")))
-    if resource["type"] == "lxc":
-        inventory.assume_of(
-            vm, "containers are live-migrated like VMs, although Proxmox restarts them"
-        )
-        vm.unknown.add(UnknownKind.CONTAINERS)
     _set_ha(vm, _word(resource, "hastate"), inventory)
     if vm.start and not vm.ha:
         vm.unknown.add(UnknownKind.AUTOSTART)

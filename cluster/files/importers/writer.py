@@ -176,6 +176,7 @@ def _vm(vm: Vm, several: bool, inventory: ImportedInventory) -> str:
             ("pinned_to", scalar(vm.host.name) if vm.host is not None and needs_pin else ""),
             ("belongs_to_host", "true" if vm.belongs_to_host else ""),
             ("start", "" if vm.start or awaits_host else "false"),
+            ("container", "true" if vm.is_container else ""),
             ("vcpus", str(vm.vcpus)),
             ("mhz", str(vm.mhz)),
             ("memory", size(vm.memory_bytes)),

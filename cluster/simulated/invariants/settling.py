@@ -77,6 +77,8 @@ def _cold_start_s(datacenter: Datacenter, boot_s: float) -> float:
     """Return the time that boots of arrays, delays of autostarts and steps of restarts add."""
     arrays_s = max((array.boot_s for array in datacenter.arrays), default=0.0)
     delay_s = max((vm.spec.autostart_delay_s for vm in datacenter.vms), default=0.0)
+    gap_s = max(cluster.autostart_gap_s for cluster in datacenter.clusters)
+    delay_s += gap_s * sum(vm.spec.autostart for vm in datacenter.vms)
     has_steps = any(cluster.restart_in_steps for cluster in datacenter.clusters)
     steps_s = (len(RestartPriority) - 1) * BOOT_WAVES * boot_s if has_steps else 0.0
     return arrays_s + delay_s + steps_s
@@ -103,7 +105,7 @@ def _emptied_s(datacenter: Datacenter) -> float:
         if not hosts or not vms:
             continue
         vms.sort(key=lambda vm: vm.memory.used_bytes(vm.memory_bytes))
-        largest = {vm.memory.profile: vm for vm in vms}
+        largest = {(vm.memory.profile, vm.container): vm for vm in vms}
         ends = [Endpoint.of(host, has_switch=datacenter.network is not None) for host in hosts]
         slowest = Endpoint(
             "slowest",
@@ -112,7 +114,7 @@ def _emptied_s(datacenter: Datacenter) -> float:
             byte_s=max(end.byte_s for end in ends),
         )
         each_s = max(
-            duration_s(Guest(vm.memory, vm.memory_bytes, 1.0), cluster.migration, slowest, slowest)
+            duration_s(Guest.of(vm, 1.0), cluster.migration, slowest, slowest)
             for vm in largest.values()
         )
         bytes_s = min(slowest.bytes_s, cluster.migration.stream_bytes_s)

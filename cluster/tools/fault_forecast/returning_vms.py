@@ -107,9 +107,8 @@ class ReturningVms:
         if vm.host not in self._down or VM_STATE_OF[vm.state] is not VmState.STARTING:
             return False
         host = next(it for it in self._reading.status.hosts if it.spec.name == vm.host)
-        delays = (
-            it for it in self._waits.get(vm.spec.name, ()) if it.cause is WaitCause.START_DELAY
-        )
+        causes = WaitCause.START_DELAY, WaitCause.START_TURN
+        delays = (it for it in self._waits.get(vm.spec.name, ()) if it.cause in causes)
         follows_plan = vm.failing_over or any(it.to_s > host.last_report_s for it in delays)
         return began_s > host.last_report_s and not follows_plan
 
@@ -164,7 +163,8 @@ class ReturningVms:
         name, state = vm.spec.name, VM_STATE_OF[vm.state]
         if (outage := self._reading.outages.get(name)) is not None:
             last = outage.steps[-1]
-            if last.cause is DownCause.SHUTTING_DOWN and state is VmState.REBOOTING:
+            reboots = last.cause is DownCause.SHUTTING_DOWN and state is VmState.REBOOTING
+            if reboots or last.cause is DownCause.STOPPED_TO_MOVE:
                 return Boot(name, self._now_s - last.from_s, is_orderly=True)
             if (booted_s := boot_under_way_s(outage, self._now_s)) is not None:
                 return Boot(name, booted_s, is_restart=is_restart)

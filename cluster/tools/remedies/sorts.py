@@ -100,6 +100,8 @@ _ABOUT_VM = {
     WaitCause.ARRAY_BOOT: Sort.SLOW,
     WaitCause.CONTROLLER_BOOT: Sort.SLOW,
     WaitCause.START_DELAY: Sort.SLOW,
+    WaitCause.START_TURN: Sort.SLOW,
+    WaitCause.CONTAINER_MOVE: Sort.SLOW,
     WaitCause.GUEST_BOOT: Sort.SLOW,
     WaitCause.START_TIMEOUT: Sort.EARLY_START,
     WaitCause.MISSED_NEEDS: Sort.START_ORDER,

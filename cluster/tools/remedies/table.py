@@ -172,6 +172,10 @@ _ADVICE_BY_WAIT: Mapping[WaitCause, str] = {
     WaitCause.ARRAY_BOOT: "give the array its own power supply, or add a VM on other storage",
     WaitCause.CONTROLLER_BOOT: "shorten the controllers' boot time, or add a VM on other storage",
     WaitCause.START_DELAY: "shorten autostart_delay, or enable HA (ha: true)",
+    WaitCause.START_TURN: "start the VM earlier (list it first in vms), spread the VMs across more "
+    "hosts, or enable HA (ha: true)",
+    WaitCause.CONTAINER_MOVE: "run it as a VM, which migrates live, or add a second container to "
+    "cover the outage",
     WaitCause.TAKEOVER: "shorten the service's takeover time",
     WaitCause.MEMBER_TAKEOVER: "shorten the guest cluster's takeover time",
     WaitCause.ARRAY_TAKEOVER: "add a VM on another array that can take over",

@@ -36,15 +36,18 @@ def assumed_for_orders(question: Question) -> str:
     causes = {(outage.vm, step.cause) for outage in run.guest_outages for step in outage.steps}
     stopped = (order.vm for order in run.orders if order.command.name == "vm stop")
     causes |= {(vm, DownCause.SHUTTING_DOWN) for vm in stopped}  # that is no outage
-    usual = guest_defaults(site.platform)
+    causes |= {
+        (vm, DownCause.SHUTTING_DOWN) for vm, it in causes if it is DownCause.STOPPED_TO_MOVE
+    }
     found: list[str] = []
     for spec in (vm.spec for vm in site.vms):
-        if spec.name in moved:
+        usual = guest_defaults(site.platform, container=spec.container)
+        if spec.name in moved and not spec.container:
             found += _of_migration(spec, site)
         if (spec.name, DownCause.SHUTTING_DOWN) in causes and spec.shutdown_s == usual.shutdown_s:
-            found += _left_out(site, "vms.shutdown", spec.name)
+            found += _left_out(site, "vms.shutdown", spec.name, container=spec.container)
         if (spec.name, DownCause.BOOTING) in causes and spec.boot_s == usual.boot_s:
-            found += _left_out(site, "vms.boot", spec.name)
+            found += _left_out(site, "vms.boot", spec.name, container=spec.container)
     return ", ".join(dict.fromkeys(found))
 
 
@@ -82,10 +85,10 @@ def _of_migration(spec: VmSpec, site: Datacenter) -> Iterator[str]:
         yield from _left_out(site, "clusters.migration.overhead", spec.cluster)
 
 
-def _left_out(site: Datacenter, key: str, owner: str) -> Iterator[str]:
+def _left_out(site: Datacenter, key: str, owner: str, *, container: bool = False) -> Iterator[str]:
     """Yield ``key`` with the platform's default, unless the file states it for ``owner``."""
     section, _, rest = key.partition(".")
-    if default := defaults_of(site.platform).get(key):
+    if default := defaults_of(site.platform, container=container).get(key):
         keys = (f"{section}.{owner}.{it}" for it in (rest, default.unless))
         if not any(it in site.written_keys for it in keys):
             yield f"{key} {default}"

@@ -35,7 +35,7 @@ _MANY_BOOTS = 10
 _BOOT_IOPS = 450.0
 
 _FOR_ARRAYS = (WaitCause.NO_STORAGE, WaitCause.ARRAY_BOOT)
-_FOR_HOSTS = (WaitCause.SITE_DOWN, WaitCause.HOST_BOOT, WaitCause.START_DELAY)
+_FOR_HOSTS = (WaitCause.SITE_DOWN, WaitCause.HOST_BOOT, WaitCause.START_DELAY, WaitCause.START_TURN)
 
 
 def best_cases(question: Question) -> Iterator[str]:

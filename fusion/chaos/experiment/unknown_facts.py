@@ -24,7 +24,7 @@ from fusion.unknowns.sentences import unknown_sentences
 _ASSUMED = (UnknownKind.MEASURED_DOM0,)
 
 #: Kinds that can only make the real outcome worse, and so cannot reverse a failure.
-_BEST_CASES = (UnknownKind.REPLICA_RULE, UnknownKind.CONTAINERS)
+_BEST_CASES = (UnknownKind.REPLICA_RULE,)
 
 
 def remarks_on_unknowns(evidence: Evidence, site: Datacenter, asked: Set[str]) -> Iterator[Remark]:
@@ -71,7 +71,6 @@ def _scope(evidence: Evidence, site: Datacenter) -> Scope:
         evacuated=evacuated,
         hosts_return=_has_returning_host(run),
         residents=residents,
-        migrated={migration.vm for migration in run.migrations},
         copies_data=any(event.kind == COPYING for event in run.events),
         full_clusters=set() if judgement is Judgement.PASS else _full_clusters(run, site),
         spare_bytes=_spare_bytes(run, site) if judgement.is_success else {},

@@ -74,11 +74,13 @@ def _stops(outage: GuestOutage, intentions: Intentions) -> Iterator[OutageStep]:
     The platform also stops guests that have failed, so a stop after a failure needs an order.
     """
     failed_s = min((step.from_s for step in outage.failures), default=math.inf)
+    # A container whose move has failed finishes its shutdown only to boot again.
+    was_moving = outage.steps[0].cause is DownCause.STOPPED_TO_MOVE
     for step in outage.steps:
         under_way = _under_way(intentions.procedures, step)
         is_ordered = any(each.vm or each.stops_all for each in under_way)
         is_last_shutdown = step.cause is DownCause.SHUTTING_DOWN and _aims_at_off(under_way)
-        is_stop = step.cause in _ORDERLY or is_last_shutdown
+        is_stop = step.cause in _ORDERLY or (is_last_shutdown and not was_moving)
         if is_stop and (step.from_s < failed_s or is_ordered):
             yield step
     for at_s in intentions.given_up_s:

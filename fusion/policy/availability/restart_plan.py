@@ -7,7 +7,7 @@ same plan. Code that only asks whether HA restarts a VM calls ``ha_restarts``, i
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from enum import Enum, IntEnum, auto
 from typing import NamedTuple
@@ -84,6 +84,10 @@ class RestartPlan:
     def boot_s(self) -> float:
         return self.start[-1].lasts_s
 
+    @property
+    def is_autostart(self) -> bool:
+        return self.timeout_key == AUTOSTART_TIMEOUT_KEY
+
     def with_delay(self, delay: Step) -> RestartPlan:
         """Return the plan with one more delay, unless that takes no time."""
         return replace(self, delays=(*self.delays, delay)) if delay.lasts_s else self
@@ -132,6 +136,21 @@ def restart_plan(
         start = _queue(vm, cluster), guest_boot(vm)
         plan = replace(plan, preparation=cold_start or (fencing,), start=start)
     return plan
+
+
+def autostart_turns[Vm](
+    plans: Mapping[Vm, RestartPlan], cluster: ClusterSpec, host: str
+) -> Iterator[tuple[Vm, Step]]:
+    """Yield each autostart among the ``plans`` of one host, with its wait for the earlier ones.
+
+    That wait is the last delay of its plan. VMs with equal delays start in the given order.
+    """
+    free_s = 0.0
+    for vm, plan in sorted(plans.items(), key=lambda it: it[1].delay_s):
+        if cluster.autostart_gap_s and plan.is_autostart:
+            start_s = max(plan.delay_s, free_s)
+            yield vm, Step(WaitCause.START_TURN, host, start_s - plan.delay_s)
+            free_s = start_s + cluster.autostart_gap_s
 
 
 def _starter(vm: VmSpec, cluster: ClusterSpec, manager: Manager, stop: Stop) -> Starter:
@@ -188,15 +207,24 @@ def restart_plans(
 ) -> dict[str, RestartPlan]:
     """Return the plan of each VM by its name.
 
-    A VM without a host in ``placement`` gets the host of its cluster that boots longest.
+    A VM without a host in ``placement`` gets the host of its cluster that boots longest. It
+    takes turns with the autostarts of its initial host, or with all others that have none.
     """
     clusters = {cluster.name: cluster for cluster in datacenter.clusters}
     hosts = {host.name: host for host in datacenter.hosts}
     slowest = {host.cluster: host for host in sorted(hosts.values(), key=lambda it: it.boot_s)}
     plans = {}
-    for vm in (planned.spec for planned in datacenter.vms):
-        host = hosts.get((placement or {}).get(vm.name, ""), slowest.get(vm.cluster))
-        plans[vm.name] = restart_plan(vm, clusters[vm.cluster], datacenter, stop, host)
+    by_host: dict[tuple[str, str], dict[str, RestartPlan]] = {}
+    for planned in datacenter.vms:
+        vm = planned.spec
+        placed = (placement or {}).get(vm.name, "")
+        host = hosts.get(placed, slowest.get(vm.cluster))
+        plan = plans[vm.name] = restart_plan(vm, clusters[vm.cluster], datacenter, stop, host)
+        if plan.is_autostart and planned.start:
+            by_host.setdefault((vm.cluster, placed or planned.initial_host), {})[vm.name] = plan
+    for (cluster, host_name), own in by_host.items():
+        for name, turn in autostart_turns(own, clusters[cluster], host_name):
+            plans[name] = plans[name].with_delay(turn)
     return plans
 
 

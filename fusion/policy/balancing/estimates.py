@@ -55,7 +55,12 @@ def expected_s(vm: VmSpec, load_mhz: float, settings: MigrationSettings, host: E
     """Return the duration of a migration of ``vm`` alone, from ``host`` to one like it."""
     # Loads are rounded, so that few forecasts serve many VMs.
     pace = vm.memory.pace(round(min(load_mhz / vm.cpu_mhz, 1.0) * 10) / 10)
-    return duration_s(Guest(vm.memory, vm.memory_bytes, pace), settings, host, host)
+    return duration_s(Guest.of(vm, pace), settings, host, host)
+
+
+def pause_s(vm: VmSpec) -> float:
+    """Return the downtime that a plan charges for a migration of ``vm``."""
+    return HANDOVER_S + (vm.shutdown_s + vm.limited_boot_s if vm.container else 0.0)
 
 
 def possible_moves(cluster: ClusterSpec, vms: VmColumns, hosts: int) -> int:

@@ -20,6 +20,7 @@ from fusion.policy.balancing.estimates import (
     LEAST_HORIZON_S,
     automation_of,
     expected_s,
+    pause_s,
     possible_moves,
     sampled_every_s,
 )
@@ -34,7 +35,6 @@ from fusion.policy.placement import PlacementPolicy
 from fusion.policy.rules import NOWHERE, Tenancy
 from fusion.policy.vcpu_limits import most_vcpus
 from fusion.settings.balancing import Automation, PowerSettings
-from fusion.settings.migration import HANDOVER_S
 from fusion.spec import Placement
 from fusion.studies.decisions.heartbeats import Heartbeats
 from fusion.studies.estate import NO_HOST, Estate
@@ -163,6 +163,7 @@ class _Cluster:
         self._can_migrate = np.array(
             [can_ever_migrate(vm) for vm in estate.vm_groups], dtype=np.bool_
         )
+        self._pause_s = np.array([pause_s(vm) for vm in estate.vm_groups])
         self._is_automatic = np.array(
             [automation_of(self._spec, name) is Automation.AUTOMATIC for name in self._vm_names],
             dtype=np.bool_,
@@ -383,7 +384,7 @@ class _Cluster:
             vcpus=sizes.vcpus[group],
             movable=usable & ~moves & self._is_automatic[place],
             duration_s=self._durations_s(vms, place, source_kind),
-            pause_s=np.full(len(vms), HANDOVER_S),
+            pause_s=self._pause_s[group],
             former=self._former(state, vms),
             bounds=np.zeros(len(vms), dtype=np.int64),
             history=self._samples.samples(place),

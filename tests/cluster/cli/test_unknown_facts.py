@@ -126,7 +126,6 @@ EXPERIMENTS = {
         estate({"initial_host": "a"}),
         *("actual host unknown", OTHER_CRASH, fault("host_crash", "h2", about="b")),
     ),
-    "containers": either(estate({"containers": "a"}), "containers assumed", MAINTENANCE, CRASH),
     "memory_used": either(estate({"memory_used": "c"}), "VM memory usage", MAINTENANCE, CRASH),
     "host_memory": (
         "no listed VM accounts for",
@@ -214,7 +213,6 @@ def test_studies(tmp_path, fusion, *, datacenter, options, words, depends):
         ("storage_memory", True, True),
         ("measured_dom0", False, False),
         ("preferred_host", False, True),
-        ("containers", False, False),
     ],
 )
 def test_surveys(tmp_path, kind, in_quick, in_full):

@@ -27,7 +27,7 @@ from tests.support.availability.cold_starts import (
 from tests.support.commands.single_role import result_alone
 from tests.support.plugins.seeded_tests import rest_at_night
 
-RETURNING = ["slow array", "delayed autostart", "steps"]
+RETURNING = ["slow array", "delayed autostart", "autostarts in turn", "steps"]
 
 
 @pytest.mark.parametrize("name", rest_at_night([*LASTING, *RETURNING]))

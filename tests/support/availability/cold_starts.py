@@ -65,6 +65,12 @@ SITUATIONS = {
         None,
         "site-down host-boot start-timeout",
     ),
+    "autostarts in turn": Situation(
+        estate("proxmox", *(vm(name, **ONBOOT) for name in ("a", "b", "c", "d", "app"))),
+        CUT,
+        152,
+        "site-down host-boot start-turn guest-boot",
+    ),
     "delayed autostart": Situation(
         estate("proxmox", vm("app", **ONBOOT, autostart_delay="60s"), array_boot=90),
         CUT,

@@ -417,7 +417,7 @@ pools:
   share: 0.08
   needs: [datastores]
   file:
-    unknown: {rack: [rack-1], array: [san-2], type: [ds-2], vsan: [tank], replication: [ssd.h1], other_clusters: [rest], cluster_vms: [main], shared_datastores: {tank: 1GiB}, shared_vcenter: [db-1], shared_services: [web-1], datastore: {tank: [web-1]}, capacity: [ds-2], copies: {tank: 2}, preferred_host: [h1], ha: [main], no_ha: [main], storage_fault: [main], manager: [db-1], qdevice: [main], autostart: [web-1], initial_host: [web-1], containers: [web-1], mhz: {h1: 2000}, memory_used: [main], host_memory: {h1: 1GiB}}
+    unknown: {rack: [rack-1], array: [san-2], type: [ds-2], vsan: [tank], replication: [ssd.h1], other_clusters: [rest], cluster_vms: [main], shared_datastores: {tank: 1GiB}, shared_vcenter: [db-1], shared_services: [web-1], datastore: {tank: [web-1]}, capacity: [ds-2], copies: {tank: 2}, preferred_host: [h1], ha: [main], no_ha: [main], storage_fault: [main], manager: [db-1], qdevice: [main], autostart: [web-1], initial_host: [web-1], mhz: {h1: 2000}, memory_used: [main], host_memory: {h1: 1GiB}}
     storage:
       move_rate: !one [100MiB/s, 400MiB/s]
       arrays: [{name: san-2, datastores: [{name: ds-2, used: 100GiB, not_modelled: [an unknown type]}]}]
@@ -753,6 +753,22 @@ cold-autostarts:
     vms: [{name: "[wd]*-1", ha: false, autostart: true, autostart_delay: !one [0s, 10s, 45s]}]
   faults: [*power-cut]
   orders: [[vm set web-1 --autostart-delay 5s]]
+
+autostart-turns:
+  share: 0.03
+  not_with: [fault-tolerance, guest-faults, unprotected-vms, cold-autostarts]
+  file:
+    clusters: [{name: main, autostart_gap: !one [3s, 20s]}]
+    vms: [{name: "[wd]*", ha: false, autostart: true}]
+  faults: [*power-cut]
+
+containers:
+  share: 0.06
+  not_with: [fault-tolerance]
+  file:
+    unknown: {containers: [db-1]}
+    vms: [{name: "web-*", container: true}]
+  orders: [[vm migrate web-1], [vm migrate db-1]]
 
 cold-needs:
   share: 0.03

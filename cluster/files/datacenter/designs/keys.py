@@ -78,7 +78,7 @@ TIES: Mapping[str, Mapping[str, Part]] = {
             Part.CLUSTERS | Part.PLATFORM,
             """drs power_management admission admission_counts isolation_response isolation_delay
             storage_fault storage_fault_delay unprotected_vms shutdown_policy quorum migration
-            restarts_per_host restart_in_steps restart_timeout autostart_timeout
+            restarts_per_host restart_in_steps restart_timeout autostart_timeout autostart_gap
             protected_vms_per_host protected_vcpus_per_host""",
         ),
     },
@@ -103,7 +103,7 @@ TIES: Mapping[str, Mapping[str, Part]] = {
             shutdown virtualization volumes ha autostart autostart_delay restart_priority
             memory_profile memory_used nics gpu gpu_shared gpu_load created_at deleted_at disk
             disk_device hibernation fault_tolerance memory_reservation numa guest auto_scale
-            disk_timeout boot_needs boot_needs_timeout"""
+            disk_timeout boot_needs boot_needs_timeout container"""
         ),
         # A VM that belongs to its host is dropped as a whole.
         **_tied(Part.HOSTS, "initial_host pinned_to belongs_to_host"),

@@ -27,7 +27,10 @@ from cluster.files.datacenter.expansion.migration_expansion import (
     used_memory,
 )
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan, group_names
-from cluster.files.datacenter.expansion.platform_expansion import guest_fault_response
+from cluster.files.datacenter.expansion.platform_expansion import (
+    containers_of,
+    guest_fault_response,
+)
 from cluster.files.datacenter.expansion.storage_expansion import (
     admission,
     arrays,
@@ -259,6 +262,7 @@ def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
         restart_in_steps=cluster.restart_in_steps,
         restart_timeout_s=cluster.restart_timeout,
         autostart_timeout_s=cluster.autostart_timeout,
+        autostart_gap_s=cluster.autostart_gap,
         shutdown_policy=spec.ShutdownPolicy(cluster.shutdown_policy),
         protected_vms_per_host=cluster.protected_vms_per_host,
         protected_vcpus_per_host=cluster.protected_vcpus_per_host,
@@ -325,6 +329,7 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
     groups = plan.group_names or group_names(plan.names, plan.created_s)
     initial_hosts = group.initial_host or [""]
     plain_fields = _plain_fields(group)
+    containers = containers_of(file)
     for index, name in enumerate(plan.names):
         size = plan.size_of(index)
         initial_host = initial_hosts[index % len(initial_hosts)]
@@ -362,6 +367,8 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
             counts_used_memory=cluster.counts_used_memory,
             **plain_fields,
         )
+        if name in containers:
+            vm = replace(vm, container=True)
         yield spec.PlannedVm(
             spec=vm,
             group=groups[index % len(groups)],

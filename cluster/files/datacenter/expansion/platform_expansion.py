@@ -34,6 +34,7 @@ from fusion.settings.platforms import (
     ARRAY_BOOT_KEY,
     ARRAY_TAKEOVER_KEY,
     MEMORY_USED_KEY,
+    OF_CONTAINERS,
     PLATFORMS,
     TAKEOVER_KEY,
     Default,
@@ -50,7 +51,7 @@ def with_platform(file: DatacenterFile) -> DatacenterFile:
     defaults = defaults_of(file.platform)
     if not defaults:
         return file
-    filled = file
+    filled = file.changed(vms=list(_with_container_timers(file))) if file.vms else file
     for path, default in defaults.items():
         if path not in _NOT_FILLED_IN:
             filled = _with_default(filled, path.split("."), default)
@@ -58,6 +59,22 @@ def with_platform(file: DatacenterFile) -> DatacenterFile:
         storage=_fitted_storage(filled, written=file),
         heartbeat=_fitted_heartbeat(filled, written=file),
     )
+
+
+def containers_of(file: DatacenterFile) -> Sequence[str]:
+    """Return the VMs that are marked as containers outside their own entries."""
+    return file.unknown.containers if file.unknown else ()
+
+
+def _with_container_timers(file: DatacenterFile) -> Iterator[VmGroup]:
+    marked = set(containers_of(file))
+    for group in file.vms:
+        filled = group
+        for path, default in (
+            OF_CONTAINERS.items() if group.container or group.name in marked else ()
+        ):
+            filled = _with_default(filled, path.split(".")[1:], default)
+        yield filled
 
 
 def guest_fault_response(platform: str) -> GuestFaultResponse:

@@ -31,7 +31,6 @@ _NOUNS = {
     UnknownKind.QDEVICE: "cluster",
     UnknownKind.AUTOSTART: "VM",
     UnknownKind.INITIAL_HOST: "VM",
-    UnknownKind.CONTAINERS: "VM",
     UnknownKind.MHZ: "host",
     UnknownKind.MEMORY_USED: "cluster",
     UnknownKind.HOST_MEMORY: "host",
@@ -156,7 +155,6 @@ def _of_vms(marked: Unknowns, file: DatacenterFile, vms: Sequence[VmPlan]) -> It
     yield from _still_open(UnknownKind.AUTOSTART, marked.autostart, _names(left_off))
     names = _names(vms)
     yield from _still_open(UnknownKind.INITIAL_HOST, marked.initial_host, names)
-    yield from _still_open(UnknownKind.CONTAINERS, marked.containers, names)
     if "vms" not in file.vrm.given:
         yield from _still_open(UnknownKind.MANAGER, marked.manager, names)
 

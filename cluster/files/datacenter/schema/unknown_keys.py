@@ -228,8 +228,7 @@ _ADVICE = {
     "clients.retries": "remove it; a client doesn't retry a request, it just sends the next one",
     "vms[].reservation": "use memory_reservation: 8GiB for memory, or cpu: {reservation: 2GHz} "
     "for CPU",
-    "vms[].type": "for a size, use flavour; containers aren't modelled, so describe each one as a "
-    "VM",
+    "vms[].type": "for a size, use flavour; for a container, use container: true",
     "clusters.drs.enabled": "remove it; use drs: false to disable DRS",
     "clients.service": "clients send requests to VMs; list all of the service's VMs, such as vms: "
     '"web-*"',

@@ -70,7 +70,7 @@ class Unknowns(Entry):
     initial_host: Vms = []
     """VMs whose actual host isn't in the export."""
     containers: Vms = []
-    """VMs that are actually containers, which a real migration would restart."""
+    """Another way to set `container: true` on these VMs."""
     mhz: Annotated[dict[Name, Whole], _CLEARABLE] = {}
     """Hosts, each with its assumed core speed. Applies until you change that speed."""
     memory_used: Names = []

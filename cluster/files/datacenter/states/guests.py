@@ -38,6 +38,7 @@ def vm_entry(
         cpu=_cpu(vm),
         start=planned.start,
         volumes=[_volume(each) for each in vm.volumes if not each.shared],
+        container=vm.container,
         ha=vm.ha if is_free else None,
         autostart=vm.autostart and is_free,
         autostart_delay=vm.autostart_delay_s,

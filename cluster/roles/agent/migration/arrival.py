@@ -35,7 +35,7 @@ class Arrival:
     wanted: WantedVm
     seed: int
     guest: GuestState
-    ram: ReceivedRam
+    ram: ReceivedRam | None  # None for a container, which boots
     ports: VmPorts
     origin: str
     activation_s: float = HANDOVER_S
@@ -65,12 +65,19 @@ async def resume(arrival: Arrival, until_s: float, context: MigrationContext) ->
         counters = replace(counters, fault=0)  # an image outlives the fault that would end it
     with context.host_group.change() as fleet:
         fleet.migrations.arrive(
-            host, vm, spec, arrival.seed, counters, faulty_for_s=arrival.faulty_for_s
+            host,
+            vm,
+            spec,
+            arrival.seed,
+            counters,
+            faulty_for_s=arrival.faulty_for_s,
+            reboots=arrival.ram is None,
         )
         if arrival.disk_waited_s:
             context.disk_timeouts.continue_wait(copy, arrival.disk_waited_s, fleet)
-        ram = arrival.ram.resumed(spec.memory, spec.memory_bytes)
-        fleet.memories.keep(host, vm, ram, fleet.now_s)
+        if arrival.ram is not None:
+            ram = arrival.ram.resumed(spec.memory, spec.memory_bytes)
+            fleet.memories.keep(host, vm, ram, fleet.now_s)
         if arrival.memory_origin is not None:
             fleet.memories.link(host, vm, arrival.memory_origin)
         context.copies.add(copy)
@@ -78,8 +85,9 @@ async def resume(arrival: Arrival, until_s: float, context: MigrationContext) ->
     context.ledgers.transfer.import_ledger(host, vm, arrival.guest.ledger)
     context.renewals.freeze_expired(clock.now())  # if a lease is missing
     context.renewals.recheck()
-    digest = MemoryDigest(arrival.origin, vm, copy.epoch, arrival.ram.digest())
-    context.memory_digests.arrived.append(digest)
+    if arrival.ram is not None:
+        digest = MemoryDigest(arrival.origin, vm, copy.epoch, arrival.ram.digest())
+        context.memory_digests.arrived.append(digest)
     context.background.start(f"announcing {copy}", context.announcements.announce(copy), host=host)
 
 

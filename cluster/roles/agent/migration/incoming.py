@@ -151,7 +151,7 @@ class IncomingMigration:
     def _check_memory(self, final: pb.Final) -> GuestState:
         """Return the guest's state. Raises ``Refused`` if its memory differs from the source's."""
         ram = self._reader.ram
-        if not ram.complete or ram.digest() != final.memory_digest:
+        if not (self._spec.container or (ram.complete and ram.digest() == final.memory_digest)):
             raise Refused(
                 f"the memory received for VM {self._begin.vm} doesn't match the original on host "
                 f"{self.source}"
@@ -205,7 +205,7 @@ class IncomingMigration:
             wanted=WantedVm(self.vm, self.epoch, self._spec),
             seed=begin.seed,
             guest=guest,
-            ram=self._reader.ram,
+            ram=None if self._spec.container else self._reader.ram,
             ports=final.ports,
             origin=self.migration,
             memory_origin=origin_of(final),

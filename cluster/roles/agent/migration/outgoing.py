@@ -12,7 +12,7 @@ from cluster.roles.agent.migration.request import MigrationRequest
 from cluster.roles.agent.migration.rounds import PrecopyRounds
 from cluster.roles.agent.migration.steady_part import MEASURED_S
 from cluster.roles.agent.migration.stream import PageStream, StreamBroken
-from cluster.roles.agent.migration.timeouts import silence_limit_s
+from cluster.roles.agent.migration.timeouts import PACKING_S, silence_limit_s
 from cluster.roles.agent.vms.swapped_pages import read_swapped_pages
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.convert import vm_to_message
@@ -77,6 +77,8 @@ class OutgoingMigration:
 
     def skip(self, skip: Skip) -> None:
         self._rounds.skip(skip.lasting_s)
+        if self._paused_s is not None:  # a container is off while its disks are copied
+            self._paused_s -= skip.lasting_s
 
     async def run(self) -> None:
         """Migrate; the outcome is in ``progress``."""
@@ -96,6 +98,7 @@ class OutgoingMigration:
 
     async def _migrate(self) -> None:
         context, request = self._context, self.request
+        is_container = request.spec.container
         try:
             receive = context.hosts[request.destination]
         except NotFound as unknown:
@@ -103,8 +106,11 @@ class OutgoingMigration:
             return
         try:
             with self._interruption:
-                await self._prepare()
-                await read_swapped_pages(context.host_group, self._clock, request.host, request.vm)
+                if not is_container:
+                    await self._prepare()
+                    await read_swapped_pages(
+                        context.host_group, self._clock, request.host, request.vm
+                    )
         except FusionError as failure:
             self._stay(str(failure))
             return
@@ -115,10 +121,13 @@ class OutgoingMigration:
                     bytes_s = await stream.offer(self._begin())
                     self._rounds.limit(bytes_s)
                     stream.allow_silence(self._silence_limit_s(bytes_s))
+                    if is_container:
+                        await self._shut_down(stream)
                     await self._rounds.send_disks(stream)
-                    await self._pre_copy(stream)
+                    if not is_container:
+                        await self._pre_copy(stream)
                     self._check_ready()
-                final = await self._pause(stream)
+                final = self._without_memory() if is_container else await self._pause(stream)
             except FusionError as failure:  # the destination cannot request the hand-over yet
                 self._stay(str(failure))
                 return
@@ -171,15 +180,43 @@ class OutgoingMigration:
             if isinstance(step, SendRound):
                 due = rounds.ram.take()
 
-    async def _pause(self, stream: PageStream) -> pb.Final:
-        """Freeze the guest and send the rest of it."""
-        copy, request, context = self._copy, self.request, self._context
-        self._rounds.count_writes()
-        self._copies.freeze([copy], FreezeCause.HAND_OVER, lambda _: "it is being handed over")
-        self._check_present()
+    async def _shut_down(self, stream: PageStream) -> None:
+        """Shut a container down, now that its destination has room for it."""
+        host, vm, host_group = self.request.host, self.request.vm, self._context.host_group
+        self._check_ready()
+        with host_group.change() as fleet:
+            fleet.migrations.shut_down(host, vm)
+            left_s = fleet.migrations.shutdown_left_s(host, vm)
         self._paused_s = self._clock.now()
+        while left_s > 0:
+            await self._clock.sleep(min(max(left_s, _ROUNDING_S), PACKING_S))
+            await stream.keep_alive(0)
+            self._check_ready()
+            with host_group.change() as fleet:
+                left_s = fleet.migrations.shutdown_left_s(host, vm)
+
+    def _without_memory(self) -> pb.Final:
+        """Freeze a container that is off, and return the little that goes with it."""
+        request, context = self.request, self._context
+        self._begin_hand_over()
+        with context.host_group.change() as fleet:
+            guest = GuestState(fleet.migrations.counters_of(request.host, request.vm), b"")
+        return pb.Final(guest=guest.packed(), ports=context.switches.export(request.vm))
+
+    def _begin_hand_over(self) -> None:
+        self._copies.freeze(
+            [self._copy], FreezeCause.HAND_OVER, lambda _: "it is being handed over"
+        )
+        self._check_present()
         self.progress.phase = Phase.HAND_OVER
         self.progress.changed()
+
+    async def _pause(self, stream: PageStream) -> pb.Final:
+        """Freeze the guest and send the rest of it."""
+        request, context = self.request, self._context
+        self._rounds.count_writes()
+        self._begin_hand_over()
+        self._paused_s = self._clock.now()
         paused = MemoryDigest(
             request.migration, request.vm, request.epoch, self._rounds.ram.digest()
         )
@@ -274,6 +311,8 @@ class OutgoingMigration:
             downtime_s = UNKNOWN_S
         else:
             downtime_s = max(0.0, running_s - self._paused_s)
+            if request.spec.container:  # its boot, and perhaps its shutdown, outlast the migration
+                downtime_s = max(downtime_s, request.spec.shutdown_s) + request.spec.limited_boot_s
         progress.end(phase, self._clock.now(), epoch=epoch, downtime_s=downtime_s, reason=reason)
         duration_s = self._clock.now() - progress.began_s
         self._context.counters.migrations.ended(

@@ -6,12 +6,38 @@ from operator import is_
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
-from fusion.policy.availability.restart_plan import RestartPlan, Starter, Stop, restart_plan
+from fusion.health.accounts.steps import Step
+from fusion.policy.availability.restart_plan import (
+    RestartPlan,
+    Starter,
+    Stop,
+    autostart_turns,
+    restart_plan,
+)
 
 
 def plan_of(core: Core, vm: Vm) -> RestartPlan:
     """Return how ``vm`` comes back from its last stop, or from a failure if it is running."""
-    return plan_after(core, vm, _stop_of(core, vm))
+    plan = plan_after(core, vm, _stop_of(core, vm))
+    has_turn = plan.is_autostart and core.inventory.cluster(vm.spec.cluster).autostart_gap_s
+    turn = _autostart_turns(core).get(vm) if has_turn else None
+    return plan if turn is None else plan.with_delay(turn)
+
+
+def _autostart_turns(core: Core) -> dict[Vm, Step]:
+    """Return the turns on all hosts. VMs that have started count, so later ones keep theirs."""
+    inventory = core.inventory
+    revision = inventory.revisions.total, inventory.revisions.desired
+    if inventory.last_turns[0] != revision:
+        by_host: dict[tuple[str, str], dict[Vm, RestartPlan]] = {}
+        for vm in inventory.vms.values():
+            place = vm.spec.cluster, name_of(vm.host) or vm.last_host
+            by_host.setdefault(place, {})[vm] = plan_after(core, vm, _stop_of(core, vm))
+        turns: dict[Vm, Step] = {}
+        for (cluster, host), plans in by_host.items():
+            turns.update(autostart_turns(plans, inventory.cluster(cluster), host))
+        inventory.last_turns = revision, turns
+    return inventory.last_turns[1]
 
 
 def note_shutdown_with_host(core: Core, vm: Vm, stop: Stop) -> None:

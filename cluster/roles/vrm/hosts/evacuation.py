@@ -26,7 +26,7 @@ from fusion.hosts.states import HostState
 from fusion.policy.obstacles import why_not_empty
 from fusion.unknowns.scope import unknowns_of_refusal
 from fusion.unknowns.sentences import unknown_sentences
-from fusion.vms.states import TRANSIENT
+from fusion.vms.states import TRANSIENT, VmState
 
 #: Attempts to move the VMs of a host; each uses the present state of the other hosts.
 ATTEMPTS = 3
@@ -284,6 +284,10 @@ class Evacuation:
                 stay[migration.vm.name] = migration.task.reason
 
         await asyncio.gather(*map(follow, migrations))
+        for vm in (each.vm for each in migrations if each.vm.spec.container):
+            if vm.state is VmState.REBOOTING:  # the next host can't be evacuated before it runs
+                with self.core.tasks.awaiting_others(task):
+                    await asyncio.shield(vm.next_settled())
         return stay
 
 

@@ -24,6 +24,7 @@ from cluster.rpc import convert
 from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
+from fusion.health.accounts.steps import Step
 from fusion.hosts.changes import HostChange, changes_of, with_changes
 from fusion.spec import (
     ClusterSpec,
@@ -61,6 +62,8 @@ class Inventory:
         self.disk_use = DiskUse()
         self.definitions = VmDefinitions(tables.store)
         self.revisions = Revisions()
+        #: The revisions and the result of the last ``autostart_turns`` for all hosts.
+        self.last_turns: tuple[tuple[int, ...], dict[Vm, Step]] = (), {}
         self.hooks = Hooks()
         self.host_states = HostStates(tables, self.revisions, self.host_figures)
         self.epochs = VmEpochs(tables, self.revisions, self.vm_figures)

@@ -69,13 +69,7 @@ class MigrationForecasts:
         return Endpoint.of(host.spec, has_switch=self._inventory.datacenter.network is not None)
 
     def guest(self, vm: Vm) -> Guest:
-        return Guest(
-            vm.spec.memory,
-            vm.spec.memory_bytes,
-            self.write_pace(vm),
-            vm.hog_bytes_s,
-            local_bytes(vm.spec),
-        )
+        return Guest.of(vm.spec, self.write_pace(vm), vm.hog_bytes_s, local_bytes(vm.spec))
 
     def write_pace(self, vm: Vm) -> float:
         """Return the share of its full write rates that the guest reaches; see ``GuestMemory``."""
@@ -128,7 +122,7 @@ class MigrationForecasts:
 def _message(transfer: Transfer, end: Ending) -> vrm_pb2.MigrationForecast:
     return vrm_pb2.MigrationForecast(
         **asdict(end.forecast),
-        bottleneck=end.bottleneck,
+        bottleneck="" if transfer.guest.restart_s else end.bottleneck,
         disk_bytes=transfer.guest.disk_bytes,
         memory_bytes=transfer.guest.memory_bytes,
         used_bytes=transfer.once.raw_bytes - transfer.once.zero_bytes,

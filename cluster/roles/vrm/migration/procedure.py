@@ -344,7 +344,7 @@ class MigrationProcedure:
                 last_seen_s = self.core.inventory.last_seen_s(destination)
                 self.availability.fail_over(destination, FailoverCause.DEAD, last_seen_s, [vm])
             else:
-                self.core.operations.observe(vm, _state_on(destination))
+                self.core.operations.observe(vm, _state_on(destination, reboots=vm.spec.container))
         self.agents.copies.discard(source)
         if paused_s(migration.progress) is None:  # the destination has not confirmed it
             await self._wait_for_arrival(migration, operation)
@@ -366,6 +366,7 @@ class MigrationProcedure:
     ) -> None:
         """Leave the VM with the source, at its old epoch or at that of its return."""
         vm, source, destination = migration.vm, migration.source, migration.target
+        has_stopped = vm.spec.container and bool(migration.progress.downtime_s)
         with self.core.store.transaction():
             self.core.inventory.assignments.drop_expected(vm, destination)
             if epoch == migration.epoch_back:
@@ -378,7 +379,7 @@ class MigrationProcedure:
                 self._emit(migration, Severity.INFO, "vm.migrate", message)
             else:
                 self._fail(migration, reason)
-            self.core.operations.observe(vm, _state_on(source))
+            self.core.operations.observe(vm, _state_on(source, reboots=has_stopped))
         await self._owners.accept_reports(source, operation)
 
     def _fail_over(self, migration: Migration, operation: VmOperation, outcome: _Outcome) -> None:
@@ -406,8 +407,10 @@ class MigrationProcedure:
         self.core.events.emit_about(vm, severity, kind, message, host=host, task=migration.task)
 
 
-def _state_on(host: Host) -> VmState:
-    return VmState.RUNNING if host.reachable else VmState.UNKNOWN
+def _state_on(host: Host, *, reboots: bool) -> VmState:
+    if not host.reachable:
+        return VmState.UNKNOWN
+    return VmState.REBOOTING if reboots else VmState.RUNNING
 
 
 def _summary(migration: Migration) -> str:

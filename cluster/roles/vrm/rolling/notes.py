@@ -50,7 +50,6 @@ def _on_unknowns(conditions: RollConditions, hosts: Sequence[Host], lacks_room: 
     site = inventory.datacenter
     scope = Scope(
         evacuated={host.name for host in hosts},
-        migrated={vm.name for host in hosts for vm in inventory.workloads_on(host)},
         full_clusters=clusters if lacks_room else set(),
         spare_bytes=without_spare_memory(clusters, site),
     )

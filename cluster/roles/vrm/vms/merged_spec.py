@@ -11,7 +11,7 @@ from cluster.rpc import convert
 from cluster.rpc.field_mask import merge
 from cluster.rpc.v1 import common_pb2
 from fusion.hosts.memory.profiles import profile_named
-from fusion.settings.guest_defaults import DEFAULT_PROFILE, TIMERS
+from fusion.settings.guest_defaults import DEFAULT_PROFILE, TIMERS, guest_defaults
 from fusion.settings.guest_memory import FileProfile, GuestMemory
 from fusion.spec import SHARES_PER_VCPU, Datacenter, VmSpec
 from fusion.vms.rules import check, memory_violations, value_violations
@@ -42,6 +42,8 @@ def with_shares(before: VmSpec, after: VmSpec) -> VmSpec:
 def new_vm_spec(message: common_pb2.VmSpec, datacenter: Datacenter) -> VmSpec:
     """Return a VM to create, with the defaults of ``datacenter`` for all that it leaves out."""
     spec, defaults = convert.vm_from_message(message), datacenter.guest_defaults
+    if spec.container:
+        defaults = guest_defaults(datacenter.platform, container=True)
     left_out = [it for it in TIMERS if not (getattr(spec, it) or it in message.given_timers)]
     spec = replace(spec, **{name: getattr(defaults, name) for name in left_out})
     # One response has the number 0, which only the flag tells from a field that was left out.

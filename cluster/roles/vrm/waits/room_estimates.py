@@ -16,7 +16,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.waits.host_waits import Candidates, HostWaits
 from fusion.health.accounts.causes import WaitCause
-from fusion.health.accounts.steps import Step, time_of
+from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.failover_room import all_turns, without_hosts
 from fusion.policy.availability.restart_plan import Starter
@@ -106,7 +106,7 @@ class RoomEstimator:
     ) -> _Start:
         plan = plan_of(self.core, vm)
         if plan.starter is not Starter.HA or vm in on_own_host:
-            return _Start(False, hosts.own(vm), True, time_of(WaitCause.START_DELAY, plan.delays))
+            return _Start(False, hosts.own(vm), True, plan.delay_s)
         # A booting host counts only if the VM waits for it.
         awaits_boot = any(wait.cause is WaitCause.HOST_BOOT for wait in waits)
         return _Start(True, hosts.of_cluster(vm.spec.cluster), awaits_boot)

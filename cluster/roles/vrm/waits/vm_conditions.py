@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from cluster.roles.vrm.availability.restart_plans import is_shut_down_with_host, plan_of
 from cluster.roles.vrm.core import Core
@@ -14,6 +15,7 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.guest_waits import thin_datastores
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
+from fusion.policy.availability.restart_plan import guest_boot
 from fusion.settings.guest_faults import GuestFaultResponse
 from fusion.vms.boot_needs import NeedMatcher
 from fusion.vms.states import VmAction, VmState
@@ -108,6 +110,12 @@ class VmConditions:
             return None
         if vm.state in _BOOTING:
             return self._boot_of(vm) if vm.has_booted else None
+        restarts = vm.spec.container and vm.state is VmState.MIGRATING
+        if restarts and (migration := self._core.migrations.active(vm)):
+            from_s = migration.started_s
+            move = Wait(vm.name, WaitCause.CONTAINER_MOVE, vm.name, from_s)
+            due_s = from_s + migration.forecast.duration_s
+            return replace(move, due_s=due_s, then=(guest_boot(vm.spec),))
         if self._needs_start(vm):
             return None
         is_new = vm.state is VmState.CREATING

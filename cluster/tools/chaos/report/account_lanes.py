@@ -19,7 +19,10 @@ _STYLES = {
     **dict.fromkeys(
         (WaitCause.DETECTION, WaitCause.ISOLATION_DELAY, WaitCause.STORAGE_DELAY), "phase-2"
     ),
-    **dict.fromkeys((WaitCause.QUEUE, WaitCause.START_DELAY), "phase-3"),
+    **dict.fromkeys(
+        (WaitCause.QUEUE, WaitCause.START_DELAY, WaitCause.START_TURN, WaitCause.CONTAINER_MOVE),
+        "phase-3",
+    ),
     WaitCause.GUEST_BOOT: "phase-4",
     **dict.fromkeys(
         (WaitCause.MANAGEMENT, WaitCause.HOST_BOOT, WaitCause.SITE_RECOVERY), "phase-5"

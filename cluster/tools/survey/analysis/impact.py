@@ -14,7 +14,7 @@ from cluster.tools.survey.analysis.pools import Pools
 from cluster.tools.survey.analysis.restarts import Restarts
 from cluster.tools.survey.analysis.side_effects import stranded
 from fusion.arrays import some
-from fusion.policy.availability.restart_plan import Starter, restart_plans, vms_with_ha
+from fusion.policy.availability.restart_plan import RestartPlan, Starter, restart_plans, vms_with_ha
 from fusion.policy.snapshot import NORMAL, Mask, suitable
 from fusion.settings.services import Dependencies, in_order
 from fusion.spec import Datacenter
@@ -110,9 +110,14 @@ class ImpactModel:
         self.restarts = Restarts(datacenter)
 
     @cached_property
+    def plans(self) -> dict[str, RestartPlan]:
+        """Plan of each VM after a host failure."""
+        return restart_plans(self.datacenter)
+
+    @cached_property
     def starters(self) -> dict[str, Starter]:
         """Starter of each VM after a host failure."""
-        return {vm: plan.starter for vm, plan in restart_plans(self.datacenter).items()}
+        return {vm: plan.starter for vm, plan in self.plans.items()}
 
     @cached_property
     def not_restarted(self) -> frozenset[str]:

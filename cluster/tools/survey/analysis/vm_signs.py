@@ -128,7 +128,9 @@ class VmSigns:
             vm, name="", volumes=(), workload=Constant(0.0), vnics=_cards(vm), memory=memory
         )
         homes = self._impact.pools.homes_of(vm)
-        return digest((bare, vm.counted_bytes, self._rules.get(name, []), is_down, *homes))
+        turns_s = [step.lasts_s for step in self._impact.plans[name].delays]
+        rules = self._rules.get(name, [])
+        return digest((bare, vm.counted_bytes, rules, is_down, *homes, *turns_s))
 
     def _form(self, service: ServiceSpec) -> str:
         """Return a service without names, except those of services that it needs.

@@ -77,10 +77,6 @@ GUESSES = {
         *(proxmox({"node": "gone"}, NAS), ["vm1"], proxmox({}, NAS)),
         "unknown: {initial_host: []}",
     ),
-    "containers": (
-        *(proxmox({"type": "lxc"}, NAS), ["vm1"], proxmox({}, NAS)),
-        "unknown: {containers: []}",
-    ),
     "mhz": (
         *(proxmox({}, NAS, nodes=1), ["h1"], vsphere([{"Speed": 2500}], NFS)),
         "hosts: [{match: h1, mhz: 3000}]",
@@ -137,8 +133,7 @@ def test_a_node_without_a_copy_is_a_finding(tmp_path, targets, is_found):
     assert ("restart 1 VM (erp) on a node without a copy (pve3)" in found) == is_found
 
 
-def test_containers_and_missing_host_rules_are_printed(tmp_path):
-    of_proxmox = import_export(proxmox({"type": "lxc"}, NAS)(tmp_path)).inventory
-    assert any("containers are live-migrated" in it for it in of_proxmox.decisive_assumptions)
+def test_containers_are_marked_and_missing_host_rules_are_printed(tmp_path):
+    assert "container: true" in import_export(proxmox({"type": "lxc"}, NAS)(tmp_path)).text
     of_vsphere = import_export(rvtools(tmp_path, [{}] * 3)).inventory
     assert sum("VM-to-host rules" in it for it in of_vsphere.decisive_assumptions) == 1

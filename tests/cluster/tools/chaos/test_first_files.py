@@ -233,7 +233,7 @@ def needs(**group):
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none of these fits, remove it"),
         ({"faults": [{"kind": "host_crash"}]}, "belong in an experiment"),
-        (with_vms(type="lxc"), "containers aren't modelled"),
+        (with_vms(type="lxc"), "use container: true"),
         (with_vms(nics=[{"type": "virtio"}]), "did you mean kind?"),
         ({"clients": [{"vms": "db-1, db-2"}]}, "a list if the key accepts several: [db-1, db-2]"),
         ({"hosts": [DATACENTER["hosts"][0] | {"cpus": 2}]}, "use sockets for the number of"),

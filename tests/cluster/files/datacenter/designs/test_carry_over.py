@@ -179,8 +179,8 @@ def test_guesses_about_vms_stay_and_those_about_hardware_go(files: Files) -> Non
     new = files.load(marked, DESIGN)
     assert [(each.kind, each.name) for each in new.unknowns] == [
         (UnknownKind.MEMORY_USED, "default"),
-        (UnknownKind.CONTAINERS, "ci-1"),
     ]
+    assert [vm.spec.name for vm in new.vms if vm.spec.container] == ["ci-1"]
     assert not [note for note in new.notes if note.startswith("unknown")]
     on_san = files.load(marked, HOSTS | {"replaces": ["hosts", "clusters"]})
     kinds = {each.kind for each in on_san.unknowns}
