@@ -436,7 +436,7 @@ pools:
 
 pool-controllers:
   share: 0.04
-  needs: [pools]
+  needs: [datastores, pools]
   file:
     storage: {pools: [{name: tank, controllers: "ctl-*"}]}
     vms: [{name: "ctl-{}", cluster: main, count: 3, vcpus: 1, memory: 1GiB, boot: !one [2s, 12s], shutdown: 2s, initial_host: [h1, h2, h3], belongs_to_host: true, volumes: !one [[{size: 1GiB}], [{size: 1GiB, datastore: tank}]]}]
@@ -445,7 +445,7 @@ pool-controllers:
 
 pool-catch-up:
   share: 0.04
-  needs: [pools]
+  needs: [datastores, pools]
   file:
     storage: {pools: [{name: tank, used: 2GiB}]}
     vms: [{name: "web-*", disk: {iops: 2000}}]
