@@ -64,7 +64,7 @@ def copied_volumes(spec: VmSpec, snapshot: int) -> tuple[VolumeSpec, ...]:
     """Return the volumes of a new VM that is made from a snapshot of another, at its indexes."""
     return _in_order(
         {
-            at: replace(volume, name="", attachment=0, id=None, data_bytes=0)
+            at: replace(volume, name="", attachment=0, id=None)
             for at, volume in volumes_in(spec, snapshot).items()
         }
     )

@@ -1,6 +1,6 @@
-"""Time that moves of volumes need for the data of ``used``, which has no blocks to send.
+"""Time that moves, copies and merges need for the data of volumes, which has no blocks to send.
 
-All moves that read from the same source share one rate in equal parts.
+All copies that read from the same source share one rate in equal parts.
 """
 
 from __future__ import annotations
@@ -9,17 +9,29 @@ import math
 from collections import Counter
 from dataclasses import dataclass
 
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, VolumeSpec
 from fusion.units import MIB
 
 #: Rate without the key ``storage.move_rate``. Real moves usually reach 200 to 800 MB/s.
 USUAL_MOVE_BYTES_S = 400.0 * MIB
 
-#: Time without an answer of an array after which any copy of a move is given up, in leases.
+#: Time without an answer of an array after which a copy is given up, in leases.
 PATIENCE_LEASES = 3
 
-#: Kind of the event with which a move begins to copy such data.
-COPYING = "volume.migrate.copying"
+#: Kinds of the events with which a move, or any other operation, begins to copy such data.
+COPYING, DUPLICATING = "volume.migrate.copying", "volume.copying"
+ANY_COPYING = (COPYING, DUPLICATING)
+
+#: Share of a volume that real platforms time as data if its datastore has no ``used``.
+ASSUMED_SHARE = 0.5
+
+#: Kind of the event on a copy that is timed like that.
+ASSUMED_DATA = "volume.data-assumed"
+
+
+def timed_bytes(volume: VolumeSpec, data_bytes: int) -> int:
+    """Return the size that a copy of a volume with that much known data is timed with."""
+    return min(data_bytes + volume.assumed_bytes, volume.size_bytes)
 
 
 def move_bytes_s(datacenter: Datacenter) -> float:

@@ -91,7 +91,7 @@ class Datastore:
         self._is_full_at_launch = spec.is_full_at_launch and not spec.expansions
         self._full_share = spec.pool.full_share if spec.pool else 0.0
         self.is_filled_by_fault = False
-        #: Whether the last write of a disk load has found no room for its snapshot.
+        #: Whether the last write of a disk load has found no room.
         self.lacks_room_for_load = False
 
     @property

@@ -46,6 +46,8 @@ class Layer:
     for_copy: bool = False
     changed_bytes: int = 0  # as in ``Volume``
     grown_bytes: int = 0  # as in ``Volume``
+    #: Space for a template's own copy of the data.
+    copy_bytes: int = 0
 
     @property
     def grows(self) -> bool:
@@ -55,7 +57,17 @@ class Layer:
     @property
     def stored_bytes(self) -> int:
         """Size of its snapshot for operators: its blocks, and its growth by disk loads."""
-        return self.blocks.total_bytes + (_grown_above(self) if self.grows else 0)
+        return self.blocks.total_bytes + self.merge_bytes
+
+    @property
+    def merge_bytes(self) -> int:
+        """Growth of its snapshot by disk loads, which a deletion has to merge."""
+        return _grown_above(self) if self.grows else 0
+
+    def set_copy(self, size_bytes: int) -> None:
+        """Take that much space for a template. Raises ``DatastoreFull``."""
+        self.datastore.take(size_bytes - self.copy_bytes, waits=False)
+        self.copy_bytes = size_bytes
 
     @property
     def allocated_bytes(self) -> int:
@@ -115,6 +127,7 @@ class Changes:
 
     blocks: list[Moved | Freed | Copied | Filled] = field(default_factory=list)
     created: list[Volume] = field(default_factory=list)
+    emptied: list[Volume] = field(default_factory=list)
     written: dict[Node, None] = field(default_factory=dict)
     removed: list[Layer] = field(default_factory=list)
 
@@ -137,14 +150,13 @@ def position(index: int, place: int) -> int:
 def allocated_bytes(node: Node) -> int:
     """Return the space of a layer: a thick volume reserves its size with the oldest one."""
     block_bytes = node.disk.size_bytes if _reserves(node) else node.blocks.total_bytes
-    return block_bytes + node.grown_bytes
+    return block_bytes + node.grown_bytes + node.copy_bytes
 
 
-def growth_left_bytes(node: Node) -> int:
-    """Return the space that a disk load can still take in ``node``; negative if it has too much.
+def growth_left_bytes(node: Node) -> int | None:
+    """Return the space that a disk load can still take for a snapshot; None without any.
 
-    Since the last snapshot of the volume, a load takes at most the size of the volume. Without a
-    snapshot it takes nothing, also in a linked clone.
+    Since the last snapshot of the volume, a load takes at most the size of the volume.
     """
     left_bytes = node.disk.size_bytes - node.grown_bytes
     layer = node.parent
@@ -153,7 +165,7 @@ def growth_left_bytes(node: Node) -> int:
             return left_bytes
         left_bytes -= layer.grown_bytes
         layer = layer.parent
-    return -node.grown_bytes
+    return None
 
 
 def _grown_above(layer: Layer) -> int:
@@ -224,16 +236,26 @@ def tidy(layer: Layer | None, changes: Changes) -> None:
         layer = parent
 
 
-def release_growth(deleted: Layer, changes: Changes) -> None:
-    """Free the space that disk loads have taken only because of a snapshot that is deleted."""
+def release_growth(deleted: Layer, volume: Volume, changes: Changes) -> None:
+    """Free the space that disk loads have taken only because of a snapshot that is deleted.
+
+    What they have written becomes data of the ``volume``, as far as that was not full.
+    """
     for child in deleted.children:
-        excess_bytes = -growth_left_bytes(child)
+        left_bytes = growth_left_bytes(child)
+        excess_bytes = child.grown_bytes if left_bytes is None else -left_bytes
         if excess_bytes > 0:
             child.grown_bytes -= excess_bytes
             child.datastore.take(-excess_bytes)
+            if left_bytes is None and child in chain(volume):
+                room_bytes = (
+                    max(volume.datastore.free_bytes, 0) if volume.disk.thin else excess_bytes
+                )
+                volume.set_data(volume.data_bytes + min(excess_bytes, room_bytes))
+                changes.write(volume)
             changes.write(child)
         if isinstance(child, Layer) and not child.grows:
-            release_growth(child, changes)
+            release_growth(child, volume, changes)
 
 
 def write_over(volume: Volume, sizes: Mapping[int, int], growth_bytes: int) -> list[Freed]:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import cache
 
 from fusion.spec import Datacenter, DatastoreSpec, PlannedVm, VolumeSpec
+from fusion.storage.data_copies import ASSUMED_SHARE
 
 
 def densities(estate: Datacenter) -> dict[tuple[str, bool], float]:
@@ -48,6 +49,20 @@ def with_data_in_volumes(datacenter: Datacenter, stated: Set[str]) -> Datacenter
 
     vms = (vm if vm.created_s else with_shares(vm) for vm in datacenter.vms)
     return replace(datacenter, vms=tuple(vms))
+
+
+def with_assumed_data(vms: Iterable[PlannedVm], stated: Set[str]) -> tuple[PlannedVm, ...]:
+    """Have the volumes on datastores that have not ``stated`` their data timed as partly full."""
+
+    @cache  # VMs of a group have equal volumes
+    def assumed(volume: VolumeSpec) -> VolumeSpec:
+        share = 0 if volume.datastore in stated else ASSUMED_SHARE
+        return replace(volume, assumed_bytes=int(volume.size_bytes * share))
+
+    return tuple(
+        replace(vm, spec=replace(vm.spec, volumes=tuple(map(assumed, vm.spec.volumes))))
+        for vm in vms
+    )
 
 
 def data_in_volumes(datacenter: Datacenter) -> Counter[str]:

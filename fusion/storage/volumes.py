@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import ClassVar
 
 from fusion.base.volume_id import VolumeId
 from fusion.errors import DatastoreFull, InvalidInput, NotFound, Refused
@@ -23,7 +24,7 @@ class Disk:
     datastore: str
     size_bytes: int
     thin: bool
-    #: Its share of the data of the launch, which takes space, but has no blocks.
+    #: Data that it begins with; see ``Volume.data_bytes``.
     data_bytes: int = field(default=0, compare=False)
 
 
@@ -51,9 +52,25 @@ class Volume:
     changed_bytes: int = 0
     #: Those of them that take space, because a snapshot keeps the former content.
     grown_bytes: int = 0
+    #: Data without blocks: from ``used``, from the source of a copy, or from its disk load.
+    data_bytes: int = field(init=False)
+    copy_bytes: ClassVar[int] = 0  # as in ``Layer``
 
     def __post_init__(self) -> None:
         self.owner, self.index = self.vm_number, self.disk.index
+        self.data_bytes = self.disk.data_bytes
+
+    @property
+    def thin_data_bytes(self) -> int:
+        """Space that its data takes. A thick volume has that anyway."""
+        return self.data_bytes if self.disk.thin else 0
+
+    def set_data(self, size_bytes: int) -> None:
+        """Have that much data, at most its size. Raises ``DatastoreFull``."""
+        size_bytes = min(size_bytes, self.disk.size_bytes)
+        if self.disk.thin:
+            self.datastore.take(size_bytes - self.data_bytes, waits=False)
+        self.data_bytes = size_bytes
 
     @property
     def id(self) -> VolumeId:
@@ -228,7 +245,7 @@ class Volumes:
                 thick_bytes[disk.datastore] = taken
                 self._check_room(self._datastore[disk.datastore], taken)
         for index, disk in fresh.items():
-            if disk.data_bytes:
+            if disk.thin and disk.data_bytes:
                 data_bytes = self._datastore[disk.datastore].release_other(disk.data_bytes)
                 fresh[index] = replace(disk, data_bytes=data_bytes)
             self.restore(vm_number, fresh[index])
@@ -295,14 +312,14 @@ class Volumes:
         self.note_place(volume)
         volume.datastore.volumes += 1
         volume.datastore.provisioned_bytes += volume.disk.size_bytes
-        volume.datastore.allocated_bytes += volume.allocated_bytes + volume.disk.data_bytes
+        volume.datastore.allocated_bytes += volume.allocated_bytes + volume.thin_data_bytes
 
     def _remove(self, volume: Volume) -> None:
         self.note_place(volume)
         self.moved.pop(volume.id, None)
         volume.datastore.volumes -= 1
         volume.datastore.provisioned_bytes -= volume.disk.size_bytes
-        volume.datastore.take(-volume.allocated_bytes - volume.disk.data_bytes)
+        volume.datastore.take(-volume.allocated_bytes - volume.thin_data_bytes)
 
     def place(self, volume: Volume, owner: int, index: int, attachment: int) -> None:
         """Make a volume the ``index``-th of the VM ``owner``, or of none if that is 0."""

@@ -24,6 +24,7 @@ class CloneSettings:
     cluster: str = ""
     datastore: str = ""
     host: str = ""  # the only one on which ``start`` may put them
+    is_test: bool = False  # of a recovery, which real arrays serve from a snapshot of the replica
 
 
 def clone_names(name: str, count: int) -> list[str]:
@@ -54,8 +55,10 @@ def specs_of_clones(
         volumes = tuple(replace(each, datastore=wanted.datastore, array=array) for each in volumes)
     if wanted.linked:
         linked = len(volumes) if memory else 1
-        thin = (replace(volume, thin=True) for volume in volumes[:linked])
-        volumes = (*thin, *volumes[linked:])
+        thin = (replace(volume, thin=True, data_bytes=0) for volume in volumes[:linked])
+        volumes = (*thin, *(volume.with_data_of(None) for volume in volumes[linked:]))
+    elif wanted.is_test:
+        volumes = tuple(volume.with_data_of(None) for volume in volumes)
     common = replace(
         source,
         cluster=wanted.cluster or source.cluster,

@@ -13,6 +13,7 @@ from fusion.availability import sites as spec
 from fusion.availability.guest_clusters.spec import without_guest_clusters
 from fusion.settings.traffic import Traffic
 from fusion.spec import Datacenter
+from fusion.storage.used_data import with_present_data
 
 #: Returns the datacenter of a file, and whether that names a second site too.
 SiteLoader = Callable[[str], tuple[Datacenter, bool]]
@@ -82,7 +83,15 @@ def _loaded(source: str, load: SiteLoader) -> tuple[Datacenter, bool]:
 
 
 def _equal_site(first: Datacenter, name: str) -> Datacenter:
-    """Return a datacenter with the hosts and arrays of ``first``, and no VMs."""
+    """Return a datacenter with the hosts and arrays of ``first``, and no VMs or their data."""
+    vms_gone = with_present_data(replace(first, vms=()), first)
+    arrays = (
+        replace(
+            it, datastores=tuple(replace(each, is_full_at_launch=False) for each in it.datastores)
+        )
+        for it in vms_gone.arrays
+    )
+    first = replace(first, arrays=tuple(arrays))
     manager = replace(first.manager, vms=())
     first = replace(without_guest_clusters(first), programs=None, manager=manager)
     return replace(

@@ -15,25 +15,22 @@ from fusion.storage.volumes import Volume
 
 
 class GuestWrites:
-    """Counts at renewals and snapshots, so it needs no timer. Without snapshots it does nothing."""
+    """Counts at renewals and snapshots, so it needs no timer."""
 
     def __init__(
         self, controller: Controller, store: ArrayStore, clock: Clock, renewal_s: float
     ) -> None:
-        self._snapshots = controller.history.snapshots
-        self._model = LoadWrites(controller.volumes, self._snapshots, renewal_s)
+        self._model = LoadWrites(controller.volumes, renewal_s)
         self._store = store
         self._clock = clock
         self._renewal_s = renewal_s
-        self._snapshots.before_freeze = self._count_until_now
+        controller.history.snapshots.before_freeze = self._count_until_now
 
     def renew(self, served: Wanted) -> None:
         """Count what the guests of a renewal get."""
-        if not self._snapshots:
-            return
-        written = self._model.report(served, self._clock.now())
-        with self._store.transaction():
-            self._store.layers.write_counts(written)
+        if written := self._model.report(served, self._clock.now()):
+            with self._store.transaction():
+                self._store.layers.write_counts(written)
 
     def bytes_s(self, volume: Volume) -> float:
         return self._model.bytes_s(volume, self._clock.now())
@@ -42,7 +39,7 @@ class GuestWrites:
         return [each.name for each in self._model.growth_bytes_s(self._clock.now())]
 
     def time_until_s(self, shares: Collection[float]) -> float:
-        """Return the least time in which snapshots can fill a datastore to one of ``shares``."""
+        """Return the least time in which loads can fill a datastore to one of ``shares``."""
         return self._model.time_until_s(shares, self._clock.now())
 
     def add_skip_conditions(self, conditions: SkipConditions) -> None:

@@ -22,6 +22,7 @@ from fusion.storage.layers import (
     position,
 )
 from fusion.storage.snapshots import LayerRow
+from fusion.storage.volumes import Volume
 from fusion.vms.guest.block_ranges import StoredBlock
 
 LAYER_TABLES = """
@@ -49,6 +50,12 @@ LOAD_COLUMNS = """
 ALTER TABLE layers ADD COLUMN for_copy INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE layers ADD COLUMN changed_bytes INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE layers ADD COLUMN grown_bytes INTEGER NOT NULL DEFAULT 0;
+"""
+
+#: Data without blocks. A volume without a value has its share of the launch.
+DATA_COLUMNS = """
+ALTER TABLE volumes ADD COLUMN data_bytes INTEGER;
+ALTER TABLE layers ADD COLUMN copy_bytes INTEGER NOT NULL DEFAULT 0;
 """
 
 
@@ -86,18 +93,23 @@ class LayerStore:
         removed = [(layer.number,) for layer in changes.removed]
         self._batch.add("DELETE FROM layers WHERE number = ?", removed)
         self._batch.add(
-            "INSERT OR REPLACE INTO layers VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+            "INSERT OR REPLACE INTO layers VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
             [_row(node) for node in changes.written],
         )
-        for node in changes.written:
-            if not isinstance(node, Layer):
-                self._place(node.vm_number, node.disk.index, node.place)
+        volumes = [node for node in changes.written if not isinstance(node, Layer)]
+        for volume in volumes:
+            self._place(volume.vm_number, volume.disk.index, volume.place)
+        self.write_counts([*volumes, *changes.emptied])
 
-    def write_counts(self, nodes: Iterable[Node]) -> None:
-        """Write the bytes that disk loads have written."""
+    def write_counts(self, volumes: Sequence[Volume]) -> None:
+        """Write the bytes of volumes that have no blocks."""
+        self._batch.add(
+            "UPDATE volumes SET data_bytes = ? WHERE vm = ? AND position = ?",
+            [(it.data_bytes, it.vm_number, it.disk.index) for it in volumes],
+        )
         self._batch.add(
             "UPDATE layers SET changed_bytes = ?, grown_bytes = ? WHERE number = ?",
-            [(node.changed_bytes, node.grown_bytes, node.number) for node in nodes],
+            [(it.changed_bytes, it.grown_bytes, it.number) for it in volumes if it.number],
         )
 
     def free(self, blocks: Iterable[Freed]) -> None:
@@ -195,4 +207,5 @@ def _row(node: Node) -> tuple[Any, ...]:
     alone = isinstance(node, Layer) and node.alone
     for_copy = isinstance(node, Layer) and node.for_copy
     identity = node.number, node.vm_number, node.disk.index, node.place
-    return *identity, snapshot, parent, alone, for_copy, node.changed_bytes, node.grown_bytes
+    counts = node.changed_bytes, node.grown_bytes, node.copy_bytes
+    return *identity, snapshot, parent, alone, for_copy, *counts

@@ -74,6 +74,16 @@ class LocalCopies:
             vm_number=vm, host=self.host_of(vm), copy_host=copies, copied_s=instants_s
         )
 
+    def unseeded(self, vm: int, hosts: Iterable[str], *, has_assumed_data: bool) -> list[str]:
+        """Return the ``hosts`` that could get a first copy, once the data has been sent."""
+        copies = self._copies(vm)
+        new = [host for host in hosts if host not in copies]
+        if not new or vm not in self._volumes or not self._can_be_read(vm):
+            return []
+        if not (has_assumed_data or any(map(self._snapshots.data_in, self._volumes.of_vm(vm)))):
+            return []
+        return [host for host in new if self._can_take(vm, host) and self._has_room(vm, host)]
+
     def take(self, vm: int, hosts: Iterable[str], due_s: float, at_s: float) -> list[str]:
         """Give ``hosts`` a copy unless theirs is as new as ``due_s``; return those without room."""
         if vm not in self._volumes or not self._can_be_read(vm):
@@ -88,16 +98,21 @@ class LocalCopies:
 
     def renew(self, vm: int, host: str, at_s: float) -> bool:
         """Replace the copy on ``host`` by the present volumes; return False without room."""
-        space, booked = self._space_on(vm, host), self.booked_bytes(vm, host)
-        for name, size_bytes in space.items():
-            free_bytes = self._volumes.datastore(name).free_bytes
-            if not has_room_for_copy(size_bytes - booked[name], free_bytes):
-                return False
+        if not self._has_room(vm, host):
+            return False
+        space = self._space_on(vm, host)
         self.discard(vm, host)
         copy = LocalCopy(at_s, self._place_of[host])
         self.store.layers.apply(self._snapshots.take(vm, copy.number))
         self._book(vm, host, space)
         return True
+
+    def _has_room(self, vm: int, host: str) -> bool:
+        booked = self.booked_bytes(vm, host)
+        return all(
+            has_room_for_copy(size_bytes - booked[name], self._volumes.datastore(name).free_bytes)
+            for name, size_bytes in self._space_on(vm, host).items()
+        )
 
     def discard(self, vm: int, host: str) -> None:
         if (copy := self._copies(vm).get(host)) is not None:

@@ -33,6 +33,7 @@ class CloneOrder(NamedTuple):
     volumes: Collection[int]  # indexes; all if there are none
     datastore: str
     linked: bool
+    with_data: bool = True
 
 
 class SnapshotUse(NamedTuple):
@@ -159,7 +160,11 @@ class SnapshotController:
             if image_epoch:
                 memory[vm_number] = self._memory(order.source, order.snapshot, epoch, image_epoch)
         changes = self.snapshots.clone(
-            order.vm_numbers, image, datastore=order.datastore, linked=order.linked
+            order.vm_numbers,
+            image,
+            datastore=order.datastore,
+            linked=order.linked,
+            with_data=order.with_data,
         )
         vm_numbers = np.array(order.vm_numbers, dtype=np.int64)
         raised = self._locks.fence(vm_numbers, np.array(order.epochs, dtype=np.int64), 0.0).raised

@@ -89,6 +89,7 @@ class SnapshotService(images_pb2_grpc.SnapshotsServicer):
             request.volumes[:],
             request.datastore,
             request.linked,
+            not request.without_data,
         )
         self._counts.count(Operation.CLONE, len(vm_numbers))
         size_bytes = self._history.copied_bytes(order)

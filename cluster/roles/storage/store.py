@@ -10,6 +10,7 @@ from typing import NamedTuple, Self
 from cluster.roles.storage.attachment_store import ATTACHMENT_TABLES, AttachmentStore
 from cluster.roles.storage.block_store import RANGE_TABLES, BlockStore
 from cluster.roles.storage.layer_store import (
+    DATA_COLUMNS,
     LAYER_TABLES,
     LOAD_COLUMNS,
     VOLUME_SNAPSHOT_TABLES,
@@ -56,6 +57,7 @@ STEPS = (
     SWAP_TABLES,
     RANGE_TABLES,
     LOAD_COLUMNS,
+    DATA_COLUMNS,
 )
 SCHEMA = len(STEPS)
 
@@ -123,8 +125,8 @@ class ArrayStore:
     def add_volumes(self, volumes: Iterable[tuple[int, Disk]]) -> None:
         """Write volumes, each after the number of its VM."""
         self._transaction.add(
-            "INSERT INTO volumes VALUES (?, ?, ?, ?, ?)",
-            [(vm, d.index, d.datastore, d.size_bytes, d.thin) for vm, d in volumes],
+            "INSERT INTO volumes VALUES (?, ?, ?, ?, ?, ?)",
+            [(vm, d.index, d.datastore, d.size_bytes, d.thin, d.data_bytes) for vm, d in volumes],
         )
 
     def delete_volumes(self, vm_numbers: Sequence[int]) -> None:
@@ -210,13 +212,12 @@ class ArrayStore:
     def volumes(self) -> list[tuple[int, Disk]]:
         """Return all volumes, each after the number of its VM."""
         shares = self.used_data.by_volume()
-        rows = self._connection.execute(
-            "SELECT vm, position, datastore, size_bytes, thin FROM volumes ORDER BY vm, position"
-        )
-        return [
-            (vm, Disk(index, where, size, bool(thin), shares.get(VolumeId(vm, index), 0)))
-            for vm, index, where, size, thin in rows
-        ]
+        found = []
+        rows = self._connection.execute("SELECT * FROM volumes ORDER BY vm, position")
+        for vm, index, where, size, thin, data in rows:
+            data_bytes = shares.get(VolumeId(vm, index), 0) if data is None else data
+            found.append((vm, Disk(index, where, size, bool(thin), data_bytes)))
+        return found
 
     def blocks(
         self, vm_number: int, index: int, from_offset: int, at_most: int

@@ -26,12 +26,12 @@ class UsedDataStore:
         self._connection = connection
         self._transaction = transaction
 
-    def add(self, volumes: Iterable[tuple[int, Disk]], *, are_received: bool = False) -> None:
-        """Write the shares of volumes. Those from another array have no origin here."""
+    def add(self, volumes: Iterable[tuple[int, Disk]]) -> None:
+        """Write the shares of volumes."""
         rows = [
-            (vm, disk.index, disk.data_bytes, "" if are_received else disk.datastore)
+            (vm, disk.index, disk.data_bytes, disk.datastore)
             for vm, disk in volumes
-            if disk.data_bytes
+            if disk.thin and disk.data_bytes
         ]
         if rows:
             self._transaction.add(_TABLE, [()])

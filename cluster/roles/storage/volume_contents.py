@@ -7,9 +7,10 @@ from typing import NamedTuple
 
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.store import ArrayStore
+from cluster.rpc.v1.volumes_pb2 import VolumeData
 from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, NotFound, Refused
-from fusion.storage.layers import visible
+from fusion.storage.layers import Changes, chain, visible
 from fusion.storage.memory_images import MemoryImage
 from fusion.storage.volume_snapshots import VolumeSnapshots, clear, fill
 from fusion.storage.volumes import Disk, Volume
@@ -88,6 +89,33 @@ class VolumeContents:
 
     # --- contents
 
+    def count_data(self, volume_id: VolumeId, snapshot: int) -> VolumeData:
+        """Return the data that a volume has now, or in a snapshot; none if either is gone."""
+        snapshots, volume = self._history.snapshots, self._volumes.known(volume_id)
+        layer = snapshots.layer_in(volume_id, snapshot)
+        node = layer if snapshot else volume
+        if volume is None or node is None:
+            return VolumeData()
+        data_bytes = snapshots.data_in(node)
+        own = [it.grown_bytes for it in chain(volume) if it.vm_number == volume.vm_number]
+        return VolumeData(
+            data_bytes=data_bytes,
+            own_bytes=min(volume.data_bytes + sum(own), data_bytes),
+            merge_bytes=layer.merge_bytes if layer else 0,
+        )
+
+    def set_data(self, volume_id: VolumeId, snapshot: int, size_bytes: int) -> None:
+        """Give data to a volume, or to the template in ``snapshot``. Raises ``DatastoreFull``."""
+        if not snapshot:
+            volume = self._find(volume_id)
+            volume.set_data(size_bytes)
+            with self._store.transaction():
+                self._store.layers.write_counts([volume])
+        elif layer := self._history.snapshots.layer_in(volume_id, snapshot):
+            layer.set_copy(size_bytes)
+            with self._store.transaction():
+                self._store.layers.apply(Changes(written={layer: None}))
+
     def size_bytes(self, volume_id: VolumeId, snapshot: int) -> int:
         """Return the size of all blocks that a volume has in a snapshot."""
         return visible(self._snapshots.find(self._find(volume_id), snapshot)).total_bytes
@@ -99,20 +127,25 @@ class VolumeContents:
         layer = self._snapshots.find(self._find(volume_id), snapshot)
         return self._history.read(layer, from_offset, at_most)
 
-    def clear(self, volume_id: VolumeId, number: int) -> None:
-        """Delete the content of a free volume, which then takes that of ``number``.
+    def clear(self, volume_id: VolumeId, number: int, data_bytes: int = 0) -> None:
+        """Delete the content of a free volume, which then takes that of ``number``, with its data.
 
-        Raises ``Refused`` if it is attached, has snapshots, or has had a later number.
+        Raises ``Refused`` if it is attached, has snapshots, or has had a later number, and
+        ``DatastoreFull``.
         """
         volume = self._find(volume_id)
         if not volume.owner and volume.attachment == number:
             return
         if number < volume.attachment:
             raise Refused(f"volume {volume_id} has already reached attachment {volume.attachment}")
+        if volume.disk.thin:
+            volume.datastore.check_room(data_bytes - volume.data_bytes)
         freed = clear(volume)
+        volume.set_data(data_bytes)
         self._volumes.place(volume, 0, 0, number)
         with self._store.transaction():
             self._store.layers.free([freed])
+            self._store.layers.write_counts([volume])
             self._store.attachments.write(volume)
 
     def write(self, volume_id: VolumeId, number: int, blocks: Sequence[StoredBlock]) -> None:
@@ -204,7 +237,6 @@ class VolumeContents:
         self._snapshots.raise_last(volume_id, number)
         with self._store.transaction():
             self._store.add_volumes([(volume_id.number, disk)])
-            self._store.used_data.add([(volume_id.number, disk)], are_received=True)
             self._store.attachments.write(volume)
             self._store.layers.raise_last(volume_id, number)
 

@@ -103,6 +103,16 @@ class VolumeService(volumes_pb2_grpc.ArrayVolumesServicer):
         )
 
     @unary
+    async def CountData(self, request: pb.CountDataRequest) -> pb.CountDataReply:
+        found = (self._contents.count_data(_id(it), request.snapshot) for it in request.volumes)
+        return pb.CountDataReply(volumes=found)
+
+    @unary
+    async def SetData(self, request: pb.SetDataRequest) -> pb.ArrayVolumeReply:
+        self._contents.set_data(_id(request.volume), request.snapshot, request.data_bytes)
+        return _DONE
+
+    @unary
     async def TakeVolumeSnapshot(self, request: pb.VolumeSnapshotRequest) -> pb.ArrayVolumeReply:
         self._counts.count(Operation.SNAPSHOT)
         self._contents.take(_id(request.volume), request.snapshot)
@@ -149,7 +159,8 @@ class VolumeService(volumes_pb2_grpc.ArrayVolumesServicer):
     @unary
     async def ClearVolume(self, request: pb.ClearVolumeRequest) -> pb.ArrayVolumeReply:
         self._counts.count(Operation.CREATE)
-        self._contents.clear(_id(request.volume), min(request.attachment, MAX_SIZE_BYTES))
+        number = min(request.attachment, MAX_SIZE_BYTES)
+        self._contents.clear(_id(request.volume), number, request.data_bytes)
         return _DONE
 
     @unary

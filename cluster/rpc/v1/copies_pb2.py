@@ -27,7 +27,7 @@ from cluster.rpc.v1 import storage_pb2 as cluster_dot_rpc_dot_v1_dot_storage__pb
 from cluster.rpc.v1 import transfers_pb2 as cluster_dot_rpc_dot_v1_dot_transfers__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63luster/rpc/v1/copies.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\x1a\x1c\x63luster/rpc/v1/storage.proto\x1a\x1e\x63luster/rpc/v1/transfers.proto\"=\n\x06\x43opyId\x12\x12\n\ndatacenter\x18\x01 \x01(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\x12\x0f\n\x07taken_s\x18\x03 \x01(\x01\"_\n\x08\x43opiedVm\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x1f\n\x04spec\x18\x02 \x01(\x0b\x32\x11.fusion.v1.VmSpec\x12\r\n\x05whole\x18\x04 \x03(\r\x12\x10\n\x08\x61ssigned\x18\x05 \x03(\rJ\x04\x08\x03\x10\x04\"9\n\nCopyPlaces\x12+\n\x0bport_groups\x18\x04 \x03(\x0b\x32\x16.fusion.v1.NameMapping\"\xbb\x01\n\x10\x42\x65ginCopyRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x1f\n\x04\x63opy\x18\x02 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12 \n\x05\x62\x61ses\x18\x03 \x03(\x0b\x32\x11.fusion.v1.CopyId\x12 \n\x03vms\x18\x04 \x03(\x0b\x32\x13.fusion.v1.CopiedVm\x12%\n\x06places\x18\x05 \x01(\x0b\x32\x15.fusion.v1.CopyPlaces\x12\x0c\n\x04turn\x18\x06 \x01(\x04\"\x10\n\x0e\x43heckCopyReply\"}\n\x0e\x42\x65ginCopyReply\x12\x1f\n\x04\x62\x61se\x18\x01 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12&\n\x05\x62\x61sed\x18\x05 \x03(\x0b\x32\x17.fusion.v1.BasedVolumes\x12\r\n\x05now_s\x18\x03 \x01(\x01\x12\r\n\x05\x62\x65gun\x18\x04 \x01(\x04J\x04\x08\x02\x10\x03\"\x1f\n\x0c\x42\x61sedVolumes\x12\x0f\n\x07indexes\x18\x01 \x03(\r\"\x8f\x01\n\x10WriteCopyRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x1f\n\x04\x63opy\x18\x02 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12\n\n\x02vm\x18\x03 \x01(\r\x12\x0e\n\x06volume\x18\x04 \x01(\r\x12 \n\x06\x62locks\x18\x05 \x03(\x0b\x32\x10.fusion.v1.Block\x12\r\n\x05\x62\x65gun\x18\x06 \x01(\x04\"\x10\n\x0eWriteCopyReply\"g\n\x13\x43ompleteCopyRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x1f\n\x04\x63opy\x18\x02 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12\x11\n\tinstant_s\x18\x03 \x01(\x01\x12\r\n\x05\x62\x65gun\x18\x04 \x01(\x04\"\x13\n\x11\x43ompleteCopyReply\"a\n\x0cStoredCopyVm\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\x10\n\x08snapshot\x18\x03 \x01(\x04\x12\x1f\n\x04spec\x18\x04 \x01(\x0b\x32\x11.fusion.v1.VmSpec\"\x85\x01\n\nStoredCopy\x12\x1d\n\x02id\x18\x01 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12\x11\n\tinstant_s\x18\x02 \x01(\x01\x12$\n\x03vms\x18\x03 \x03(\x0b\x32\x17.fusion.v1.StoredCopyVm\x12\x10\n\x08\x63omplete\x18\x04 \x01(\x08\x12\r\n\x05\x62\x65gun\x18\x05 \x01(\x04\"\xa5\x01\n\x0bStoredGroup\x12%\n\x06\x63opies\x18\x01 \x03(\x0b\x32\x15.fusion.v1.StoredCopy\x12\'\n\x08incoming\x18\x02 \x01(\x0b\x32\x15.fusion.v1.StoredCopy\x12\x0f\n\x07\x63hanged\x18\x03 \x01(\x08\x12\x0e\n\x06served\x18\x05 \x01(\x08\x12\x0e\n\x06unused\x18\x04 \x03(\r\x12\x15\n\radded_volumes\x18\x06 \x03(\t2\xaa\x02\n\x0bGroupCopies\x12\x43\n\tCheckCopy\x12\x1b.fusion.v1.BeginCopyRequest\x1a\x19.fusion.v1.CheckCopyReply\x12\x43\n\tBeginCopy\x12\x1b.fusion.v1.BeginCopyRequest\x1a\x19.fusion.v1.BeginCopyReply\x12\x43\n\tWriteCopy\x12\x1b.fusion.v1.WriteCopyRequest\x1a\x19.fusion.v1.WriteCopyReply\x12L\n\x0c\x43ompleteCopy\x12\x1e.fusion.v1.CompleteCopyRequest\x1a\x1c.fusion.v1.CompleteCopyReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63luster/rpc/v1/copies.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\x1a\x1c\x63luster/rpc/v1/storage.proto\x1a\x1e\x63luster/rpc/v1/transfers.proto\"=\n\x06\x43opyId\x12\x12\n\ndatacenter\x18\x01 \x01(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\x12\x0f\n\x07taken_s\x18\x03 \x01(\x01\"s\n\x08\x43opiedVm\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x1f\n\x04spec\x18\x02 \x01(\x0b\x32\x11.fusion.v1.VmSpec\x12\r\n\x05whole\x18\x04 \x03(\r\x12\x10\n\x08\x61ssigned\x18\x05 \x03(\r\x12\x12\n\ndata_bytes\x18\x06 \x03(\x04J\x04\x08\x03\x10\x04\"9\n\nCopyPlaces\x12+\n\x0bport_groups\x18\x04 \x03(\x0b\x32\x16.fusion.v1.NameMapping\"\xbb\x01\n\x10\x42\x65ginCopyRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x1f\n\x04\x63opy\x18\x02 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12 \n\x05\x62\x61ses\x18\x03 \x03(\x0b\x32\x11.fusion.v1.CopyId\x12 \n\x03vms\x18\x04 \x03(\x0b\x32\x13.fusion.v1.CopiedVm\x12%\n\x06places\x18\x05 \x01(\x0b\x32\x15.fusion.v1.CopyPlaces\x12\x0c\n\x04turn\x18\x06 \x01(\x04\"\x10\n\x0e\x43heckCopyReply\"}\n\x0e\x42\x65ginCopyReply\x12\x1f\n\x04\x62\x61se\x18\x01 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12&\n\x05\x62\x61sed\x18\x05 \x03(\x0b\x32\x17.fusion.v1.BasedVolumes\x12\r\n\x05now_s\x18\x03 \x01(\x01\x12\r\n\x05\x62\x65gun\x18\x04 \x01(\x04J\x04\x08\x02\x10\x03\"\x1f\n\x0c\x42\x61sedVolumes\x12\x0f\n\x07indexes\x18\x01 \x03(\r\"\x8f\x01\n\x10WriteCopyRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x1f\n\x04\x63opy\x18\x02 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12\n\n\x02vm\x18\x03 \x01(\r\x12\x0e\n\x06volume\x18\x04 \x01(\r\x12 \n\x06\x62locks\x18\x05 \x03(\x0b\x32\x10.fusion.v1.Block\x12\r\n\x05\x62\x65gun\x18\x06 \x01(\x04\"\x10\n\x0eWriteCopyReply\"g\n\x13\x43ompleteCopyRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x1f\n\x04\x63opy\x18\x02 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12\x11\n\tinstant_s\x18\x03 \x01(\x01\x12\r\n\x05\x62\x65gun\x18\x04 \x01(\x04\"\x13\n\x11\x43ompleteCopyReply\"a\n\x0cStoredCopyVm\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\x10\n\x08snapshot\x18\x03 \x01(\x04\x12\x1f\n\x04spec\x18\x04 \x01(\x0b\x32\x11.fusion.v1.VmSpec\"\x85\x01\n\nStoredCopy\x12\x1d\n\x02id\x18\x01 \x01(\x0b\x32\x11.fusion.v1.CopyId\x12\x11\n\tinstant_s\x18\x02 \x01(\x01\x12$\n\x03vms\x18\x03 \x03(\x0b\x32\x17.fusion.v1.StoredCopyVm\x12\x10\n\x08\x63omplete\x18\x04 \x01(\x08\x12\r\n\x05\x62\x65gun\x18\x05 \x01(\x04\"\xa5\x01\n\x0bStoredGroup\x12%\n\x06\x63opies\x18\x01 \x03(\x0b\x32\x15.fusion.v1.StoredCopy\x12\'\n\x08incoming\x18\x02 \x01(\x0b\x32\x15.fusion.v1.StoredCopy\x12\x0f\n\x07\x63hanged\x18\x03 \x01(\x08\x12\x0e\n\x06served\x18\x05 \x01(\x08\x12\x0e\n\x06unused\x18\x04 \x03(\r\x12\x15\n\radded_volumes\x18\x06 \x03(\t2\xaa\x02\n\x0bGroupCopies\x12\x43\n\tCheckCopy\x12\x1b.fusion.v1.BeginCopyRequest\x1a\x19.fusion.v1.CheckCopyReply\x12\x43\n\tBeginCopy\x12\x1b.fusion.v1.BeginCopyRequest\x1a\x19.fusion.v1.BeginCopyReply\x12\x43\n\tWriteCopy\x12\x1b.fusion.v1.WriteCopyRequest\x1a\x19.fusion.v1.WriteCopyReply\x12L\n\x0c\x43ompleteCopy\x12\x1e.fusion.v1.CompleteCopyRequest\x1a\x1c.fusion.v1.CompleteCopyReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -38,31 +38,31 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_COPYID']._serialized_start=133
   _globals['_COPYID']._serialized_end=194
   _globals['_COPIEDVM']._serialized_start=196
-  _globals['_COPIEDVM']._serialized_end=291
-  _globals['_COPYPLACES']._serialized_start=293
-  _globals['_COPYPLACES']._serialized_end=350
-  _globals['_BEGINCOPYREQUEST']._serialized_start=353
-  _globals['_BEGINCOPYREQUEST']._serialized_end=540
-  _globals['_CHECKCOPYREPLY']._serialized_start=542
-  _globals['_CHECKCOPYREPLY']._serialized_end=558
-  _globals['_BEGINCOPYREPLY']._serialized_start=560
-  _globals['_BEGINCOPYREPLY']._serialized_end=685
-  _globals['_BASEDVOLUMES']._serialized_start=687
-  _globals['_BASEDVOLUMES']._serialized_end=718
-  _globals['_WRITECOPYREQUEST']._serialized_start=721
-  _globals['_WRITECOPYREQUEST']._serialized_end=864
-  _globals['_WRITECOPYREPLY']._serialized_start=866
-  _globals['_WRITECOPYREPLY']._serialized_end=882
-  _globals['_COMPLETECOPYREQUEST']._serialized_start=884
-  _globals['_COMPLETECOPYREQUEST']._serialized_end=987
-  _globals['_COMPLETECOPYREPLY']._serialized_start=989
-  _globals['_COMPLETECOPYREPLY']._serialized_end=1008
-  _globals['_STOREDCOPYVM']._serialized_start=1010
-  _globals['_STOREDCOPYVM']._serialized_end=1107
-  _globals['_STOREDCOPY']._serialized_start=1110
-  _globals['_STOREDCOPY']._serialized_end=1243
-  _globals['_STOREDGROUP']._serialized_start=1246
-  _globals['_STOREDGROUP']._serialized_end=1411
-  _globals['_GROUPCOPIES']._serialized_start=1414
-  _globals['_GROUPCOPIES']._serialized_end=1712
+  _globals['_COPIEDVM']._serialized_end=311
+  _globals['_COPYPLACES']._serialized_start=313
+  _globals['_COPYPLACES']._serialized_end=370
+  _globals['_BEGINCOPYREQUEST']._serialized_start=373
+  _globals['_BEGINCOPYREQUEST']._serialized_end=560
+  _globals['_CHECKCOPYREPLY']._serialized_start=562
+  _globals['_CHECKCOPYREPLY']._serialized_end=578
+  _globals['_BEGINCOPYREPLY']._serialized_start=580
+  _globals['_BEGINCOPYREPLY']._serialized_end=705
+  _globals['_BASEDVOLUMES']._serialized_start=707
+  _globals['_BASEDVOLUMES']._serialized_end=738
+  _globals['_WRITECOPYREQUEST']._serialized_start=741
+  _globals['_WRITECOPYREQUEST']._serialized_end=884
+  _globals['_WRITECOPYREPLY']._serialized_start=886
+  _globals['_WRITECOPYREPLY']._serialized_end=902
+  _globals['_COMPLETECOPYREQUEST']._serialized_start=904
+  _globals['_COMPLETECOPYREQUEST']._serialized_end=1007
+  _globals['_COMPLETECOPYREPLY']._serialized_start=1009
+  _globals['_COMPLETECOPYREPLY']._serialized_end=1028
+  _globals['_STOREDCOPYVM']._serialized_start=1030
+  _globals['_STOREDCOPYVM']._serialized_end=1127
+  _globals['_STOREDCOPY']._serialized_start=1130
+  _globals['_STOREDCOPY']._serialized_end=1263
+  _globals['_STOREDGROUP']._serialized_start=1266
+  _globals['_STOREDGROUP']._serialized_end=1431
+  _globals['_GROUPCOPIES']._serialized_start=1434
+  _globals['_GROUPCOPIES']._serialized_end=1732
 # @@protoc_insertion_point(module_scope)

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/disk_moves.proto\x12\tfusion.v1\".\n\nDiskMoveId\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\"N\n\x13ReserveDisksRequest\x12#\n\x04move\x18\x01 \x01(\x0b\x32\x15.fusion.v1.DiskMoveId\x12\x12\n\ndatastores\x18\x02 \x03(\t\"B\n\rDiskMoveState\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\x12\x12\n\nlacks_room\x18\x03 \x01(\x08\"\xae\x01\n\x11TakeCopiesRequest\x12,\n\x03vms\x18\x01 \x03(\x0b\x32\x1f.fusion.v1.TakeCopiesRequest.Vm\x12\x14\n\x0cis_scheduled\x18\x02 \x01(\x08\x12\x10\n\x08\x65nded_vm\x18\x03 \x03(\r\x1a\x43\n\x02Vm\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05hosts\x18\x02 \x03(\t\x12\r\n\x05\x64ue_s\x18\x03 \x01(\x01\x12\x0c\n\x04\x61t_s\x18\x04 \x01(\x01\"f\n\nCopiesOfVm\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x0c\n\x04host\x18\x02 \x01(\t\x12\x11\n\tcopy_host\x18\x03 \x03(\t\x12\x10\n\x08\x63opied_s\x18\x04 \x03(\x01\x12\x12\n\nlacks_room\x18\x05 \x03(\t\"1\n\x0b\x43opiesOfVms\x12\"\n\x03vms\x18\x01 \x03(\x0b\x32\x15.fusion.v1.CopiesOfVm\"G\n\x12PromoteCopyRequest\x12#\n\x04move\x18\x01 \x01(\x0b\x32\x15.fusion.v1.DiskMoveId\x12\x0c\n\x04host\x18\x02 \x01(\t\"\x17\n\x15ReadLocalSpaceRequest\"3\n\nLocalSpace\x12\x11\n\tdatastore\x18\x01 \x03(\t\x12\x12\n\nfree_bytes\x18\x02 \x03(\x03\x32\xaf\x03\n\x0e\x41rrayDiskMoves\x12H\n\x0cReserveDisks\x12\x1e.fusion.v1.ReserveDisksRequest\x1a\x18.fusion.v1.DiskMoveState\x12?\n\x0cReadDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12>\n\x0b\x45ndDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12I\n\x0eReadLocalSpace\x12 .fusion.v1.ReadLocalSpaceRequest\x1a\x15.fusion.v1.LocalSpace\x12\x42\n\nTakeCopies\x12\x1c.fusion.v1.TakeCopiesRequest\x1a\x16.fusion.v1.CopiesOfVms\x12\x43\n\x0bPromoteCopy\x12\x1d.fusion.v1.PromoteCopyRequest\x1a\x15.fusion.v1.CopiesOfVmB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/disk_moves.proto\x12\tfusion.v1\".\n\nDiskMoveId\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\"N\n\x13ReserveDisksRequest\x12#\n\x04move\x18\x01 \x01(\x0b\x32\x15.fusion.v1.DiskMoveId\x12\x12\n\ndatastores\x18\x02 \x03(\t\"B\n\rDiskMoveState\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\x12\x12\n\nlacks_room\x18\x03 \x01(\x08\"\xd8\x01\n\x11TakeCopiesRequest\x12,\n\x03vms\x18\x01 \x03(\x0b\x32\x1f.fusion.v1.TakeCopiesRequest.Vm\x12\x14\n\x0cis_scheduled\x18\x02 \x01(\x08\x12\x10\n\x08\x65nded_vm\x18\x03 \x03(\r\x1am\n\x02Vm\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05hosts\x18\x02 \x03(\t\x12\r\n\x05\x64ue_s\x18\x03 \x01(\x01\x12\x0c\n\x04\x61t_s\x18\x04 \x01(\x01\x12\x0e\n\x06seeded\x18\x05 \x03(\t\x12\x18\n\x10has_assumed_data\x18\x06 \x01(\x08\"z\n\nCopiesOfVm\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x0c\n\x04host\x18\x02 \x01(\t\x12\x11\n\tcopy_host\x18\x03 \x03(\t\x12\x10\n\x08\x63opied_s\x18\x04 \x03(\x01\x12\x12\n\nlacks_room\x18\x05 \x03(\t\x12\x12\n\nlacks_seed\x18\x06 \x03(\t\"1\n\x0b\x43opiesOfVms\x12\"\n\x03vms\x18\x01 \x03(\x0b\x32\x15.fusion.v1.CopiesOfVm\"G\n\x12PromoteCopyRequest\x12#\n\x04move\x18\x01 \x01(\x0b\x32\x15.fusion.v1.DiskMoveId\x12\x0c\n\x04host\x18\x02 \x01(\t\"\x17\n\x15ReadLocalSpaceRequest\"3\n\nLocalSpace\x12\x11\n\tdatastore\x18\x01 \x03(\t\x12\x12\n\nfree_bytes\x18\x02 \x03(\x03\x32\xaf\x03\n\x0e\x41rrayDiskMoves\x12H\n\x0cReserveDisks\x12\x1e.fusion.v1.ReserveDisksRequest\x1a\x18.fusion.v1.DiskMoveState\x12?\n\x0cReadDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12>\n\x0b\x45ndDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12I\n\x0eReadLocalSpace\x12 .fusion.v1.ReadLocalSpaceRequest\x1a\x15.fusion.v1.LocalSpace\x12\x42\n\nTakeCopies\x12\x1c.fusion.v1.TakeCopiesRequest\x1a\x16.fusion.v1.CopiesOfVms\x12\x43\n\x0bPromoteCopy\x12\x1d.fusion.v1.PromoteCopyRequest\x1a\x15.fusion.v1.CopiesOfVmB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -39,19 +39,19 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_DISKMOVESTATE']._serialized_start=174
   _globals['_DISKMOVESTATE']._serialized_end=240
   _globals['_TAKECOPIESREQUEST']._serialized_start=243
-  _globals['_TAKECOPIESREQUEST']._serialized_end=417
+  _globals['_TAKECOPIESREQUEST']._serialized_end=459
   _globals['_TAKECOPIESREQUEST_VM']._serialized_start=350
-  _globals['_TAKECOPIESREQUEST_VM']._serialized_end=417
-  _globals['_COPIESOFVM']._serialized_start=419
-  _globals['_COPIESOFVM']._serialized_end=521
-  _globals['_COPIESOFVMS']._serialized_start=523
-  _globals['_COPIESOFVMS']._serialized_end=572
-  _globals['_PROMOTECOPYREQUEST']._serialized_start=574
-  _globals['_PROMOTECOPYREQUEST']._serialized_end=645
-  _globals['_READLOCALSPACEREQUEST']._serialized_start=647
-  _globals['_READLOCALSPACEREQUEST']._serialized_end=670
-  _globals['_LOCALSPACE']._serialized_start=672
-  _globals['_LOCALSPACE']._serialized_end=723
-  _globals['_ARRAYDISKMOVES']._serialized_start=726
-  _globals['_ARRAYDISKMOVES']._serialized_end=1157
+  _globals['_TAKECOPIESREQUEST_VM']._serialized_end=459
+  _globals['_COPIESOFVM']._serialized_start=461
+  _globals['_COPIESOFVM']._serialized_end=583
+  _globals['_COPIESOFVMS']._serialized_start=585
+  _globals['_COPIESOFVMS']._serialized_end=634
+  _globals['_PROMOTECOPYREQUEST']._serialized_start=636
+  _globals['_PROMOTECOPYREQUEST']._serialized_end=707
+  _globals['_READLOCALSPACEREQUEST']._serialized_start=709
+  _globals['_READLOCALSPACEREQUEST']._serialized_end=732
+  _globals['_LOCALSPACE']._serialized_start=734
+  _globals['_LOCALSPACE']._serialized_end=785
+  _globals['_ARRAYDISKMOVES']._serialized_start=788
+  _globals['_ARRAYDISKMOVES']._serialized_end=1219
 # @@protoc_insertion_point(module_scope)

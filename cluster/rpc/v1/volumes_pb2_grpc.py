@@ -66,6 +66,16 @@ class ArrayVolumesStub:
                 request_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.ListVolumesRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.ListVolumesReply.FromString,
                 _registered_method=True)
+        self.CountData = channel.unary_unary(
+                '/fusion.v1.ArrayVolumes/CountData',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.CountDataRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.CountDataReply.FromString,
+                _registered_method=True)
+        self.SetData = channel.unary_unary(
+                '/fusion.v1.ArrayVolumes/SetData',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.SetDataRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.ArrayVolumeReply.FromString,
+                _registered_method=True)
         self.TakeVolumeSnapshot = channel.unary_unary(
                 '/fusion.v1.ArrayVolumes/TakeVolumeSnapshot',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.VolumeSnapshotRequest.SerializeToString,
@@ -161,6 +171,20 @@ class ArrayVolumesServicer:
 
     def ListVolumes(self, request, context):
         """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CountData(self, request, context):
+        """Returns the data of volumes that has no blocks.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetData(self, request, context):
+        """Gives a copy at another site, or a template, such data. RESOURCE_EXHAUSTED: there is no room for it.
+        """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
@@ -272,6 +296,16 @@ def add_ArrayVolumesServicer_to_server(servicer, server):
                     servicer.ListVolumes,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.ListVolumesRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.ListVolumesReply.SerializeToString,
+            ),
+            'CountData': grpc.unary_unary_rpc_method_handler(
+                    servicer.CountData,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.CountDataRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.CountDataReply.SerializeToString,
+            ),
+            'SetData': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetData,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.SetDataRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_volumes__pb2.ArrayVolumeReply.SerializeToString,
             ),
             'TakeVolumeSnapshot': grpc.unary_unary_rpc_method_handler(
                     servicer.TakeVolumeSnapshot,
@@ -487,6 +521,60 @@ class ArrayVolumes:
             '/fusion.v1.ArrayVolumes/ListVolumes',
             cluster_dot_rpc_dot_v1_dot_volumes__pb2.ListVolumesRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_volumes__pb2.ListVolumesReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def CountData(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.ArrayVolumes/CountData',
+            cluster_dot_rpc_dot_v1_dot_volumes__pb2.CountDataRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_volumes__pb2.CountDataReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def SetData(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.ArrayVolumes/SetData',
+            cluster_dot_rpc_dot_v1_dot_volumes__pb2.SetDataRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_volumes__pb2.ArrayVolumeReply.FromString,
             options,
             channel_credentials,
             insecure,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cluster.roles.vrm.volumes.moves import VolumeMoves
+from cluster.roles.vrm.agents.data_copies import DataCopying
 from cluster.simulated.time.loop import Stuck
 from cluster.simulated.time.party import NO_PARTY
 from fusion.storage.pool_spec import Condition
@@ -67,7 +67,7 @@ class Watchdog:
         may_wait = any(span.ended_s is None for span in world.faults)
         unserved = (it for each in world.storage.living_pools() for it in each.unserved.values())
         may_wait |= any(condition is not Condition.LOST for condition in unserved)
-        may_wait |= facts.part(VolumeMoves).used_data.is_busy  # such a copy can take days
+        may_wait |= facts.part(DataCopying).is_busy  # such a copy can take days
         running = (
             [] if may_wait else [t for t in facts.tasks() if t.status == "running" and not t.reason]
         )

@@ -71,6 +71,7 @@ class PresentInventory:
                 now_s,
                 ports_by_vm.get(vm.spec.name, {}),
                 standbys.get(vm.spec.name, ""),
+                loaded_bytes=reading.loaded_bytes,
             )
             for vm in reading.status.vms
             if VM_STATE_OF[vm.state] is not VmState.DELETING
@@ -166,6 +167,8 @@ def _present_vm(
     now_s: float,
     ports: Mapping[int, network_pb2.Port],
     standby: str,
+    *,
+    loaded_bytes: Mapping[tuple[str, int], int],
 ) -> PlannedVm:
     """Return a VM as the VRM reports it, with its ``ports`` by the number of the network card.
 
@@ -181,7 +184,15 @@ def _present_vm(
     # Notes that the load is only assumed hold until an operator has given the VM another load.
     with_same_load = in_file if in_file and in_file.spec.workload == spec.workload else None
     # Volumes that were attached later become ones that are created with the VM.
-    volumes = tuple(replace(volume, attachment=0, id=None) for volume in spec.volumes)
+    volumes = tuple(
+        replace(
+            it,
+            attachment=0,
+            id=None,
+            data_bytes=max(it.data_bytes, loaded_bytes.get((spec.name, index), 0)),
+        )
+        for index, it in spec.indexed_volumes()
+    )
     return PlannedVm(
         replace(
             spec,

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from fusion.availability.timers import timers_and_storage, whose_timers
+from fusion.chaos.experiment.assumed_data import assumed_data
 from fusion.chaos.experiment.assumed_defaults import assumed_disk_timeout, assumed_for_orders
 from fusion.chaos.experiment.assumptions import (
     assumed_times,
@@ -41,7 +42,7 @@ from fusion.settings.services import (
     groups_of,
 )
 from fusion.spec import Datacenter
-from fusion.storage.data_copies import COPYING, USUAL_MOVE_BYTES_S
+from fusion.storage.data_copies import ANY_COPYING, USUAL_MOVE_BYTES_S
 from fusion.units import format_size
 
 _OF_ARRAYS = (PartyRole.ARRAY, PartyRole.ARRAY_NODE)
@@ -70,6 +71,7 @@ def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
         account = account_for(deciding_finding(evidence), run)
         assumed.append(early_give_up(account, run, site))
     assumed.append(_usual_move_rate(run, site))
+    assumed.append(assumed_data(run))
     caveats = [Remark("assumed", text) for text in dict.fromkeys(assumed) if text]
     caveats += _age_of_copies(asked, run)
     caveats += (Remark("not tested", gap) for gap in dict.fromkeys(gaps))
@@ -92,7 +94,7 @@ def _age_of_copies(asked: Sequence[Question], run: Run) -> Iterator[Remark]:
 
 
 def _usual_move_rate(run: Run, site: Datacenter) -> str:
-    if site.move_bytes_s or not any(event.kind == COPYING for event in run.events):
+    if site.move_bytes_s or not any(event.kind in ANY_COPYING for event in run.events):
         return ""
     return f"volumes move at {format_size(USUAL_MOVE_BYTES_S)}/s (storage.move_rate)"
 

@@ -20,7 +20,7 @@ from fusion.chaos.experiment.spec import Condition, Hypothesis
 from fusion.health.accounts.words import MOST_NAMES, format_span
 from fusion.hosts.states import HostState
 from fusion.settings.services import format_group
-from fusion.storage.data_copies import COPYING
+from fusion.storage.data_copies import ANY_COPYING
 
 
 def observed_behind(finding: Finding, run: Run) -> str:
@@ -120,7 +120,7 @@ def _migrations(_: Condition, run: Run) -> str:
 
 
 def _longest_order(_: Condition, run: Run) -> str:
-    copies = [event.message for event in run.events if event.kind == COPYING]
+    copies = [event.message for event in run.events if event.kind in ANY_COPYING]
     incomplete = [order for order in run.orders if order.problem]
     if len(incomplete) == len(copies) == 1 and incomplete[0].outcome is OrderOutcome.UNDER_WAY:
         return copies[0]

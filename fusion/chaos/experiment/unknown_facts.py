@@ -15,7 +15,7 @@ from fusion.hosts.states import HostState
 from fusion.policy.launch import place_launch
 from fusion.settings.unknowns import UnknownKind
 from fusion.spec import Datacenter
-from fusion.storage.data_copies import COPYING
+from fusion.storage.data_copies import ANY_COPYING
 from fusion.unknowns.questions import unknowns_of_failures
 from fusion.unknowns.scope import Scope, clusters_of, clusters_of_vms, unknowns_in
 from fusion.unknowns.sentences import unknown_sentences
@@ -71,7 +71,7 @@ def _scope(evidence: Evidence, site: Datacenter) -> Scope:
         evacuated=evacuated,
         hosts_return=_has_returning_host(run),
         residents=residents,
-        copies_data=any(event.kind == COPYING for event in run.events),
+        copies_data=any(event.kind in ANY_COPYING for event in run.events),
         full_clusters=set() if judgement is Judgement.PASS else _full_clusters(run, site),
         spare_bytes=_spare_bytes(run, site) if judgement.is_success else {},
     )

@@ -122,15 +122,15 @@ def test_a_limit_slows_the_growth_and_a_stop_ends_it(tmp_path):
         assert 50 * GIB - free_bytes(dc) == pytest.approx(200 * RATE / 10, rel=0.03)
 
 
-@pytest.mark.parametrize(("tolerance_s", "expected"), [(930, "fail"), (970, "pass")])
+@pytest.mark.parametrize(("tolerance_s", "expected"), [(1005, "fail"), (1045, "pass")])
 def test_a_skip_ends_where_a_limit_is_passed(tmp_path, tolerance_s, expected):
     orders = [
         {"at": 1, "do": "vm snapshot create db before"},
         {"at": 3000, "do": "vm snapshot delete db before"},
     ]
     limit = {"that": "datastore_used_share <= 60%", "when": "continuous", "tolerance": tolerance_s}
-    evidence = lab.simulate(tmp_path, keys(100), [], 3020, orders=orders, hypotheses=[limit])
-    assert evidence.verdict.judgement == expected  # 20 GiB take 2,048 s
+    evidence = lab.simulate(tmp_path, keys(100), [], 3100, orders=orders, hypotheses=[limit])
+    assert evidence.verdict.judgement == expected  # 20 GiB take 2,048 s, and the merge 75 s
     assert evidence.run.left_out.skips
 
 

@@ -126,14 +126,14 @@ def test_shares_outlast_restarts_a_resume_and_an_export(tmp_path, standby):
             with dc.fault(kind, target):
                 dc.run(20)
             dc.run(20)
-        assert used_gib(dc.datastores) == [0, 8, 8, 0]
+        assert used_gib(dc.datastores) == [0, 16, 8, 0]
         export(dc, tmp_path / "now.json")
         dc.save_state(tmp_path / "saved")
     for source in ("now.json", "saved"):
         with Datacenter.simulate(tmp_path / source) as dc:
-            assert used_gib(dc.datastores) == [0, 8, 8, 0]
+            assert used_gib(dc.datastores) == [0, 16, 8, 0]
             dc.datastores["b"].evacuate(to="c")
-            assert used_gib(dc.datastores) == [0, 0, 16, 0]
+            assert used_gib(dc.datastores) == [0, 0, 24, 0]
 
 
 def test_local_data_moves_once_although_the_vrm_restarts(tmp_path):

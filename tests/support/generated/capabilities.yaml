@@ -225,6 +225,15 @@ clones:
     - [vm stop $vm, template create gold --from $vm, template deploy gold desk --linked --start]
     - [vm stop $vm, template create old --from $vm, template update old --from $vm, template delete old]
 
+copied-data:
+  share: 0.08
+  file:
+    storage: {arrays: [{name: san-3, datastores: [{name: ds-3, capacity: 40GiB, used: !one [1GiB, 6GiB]}]}]}
+    vms: [{name: cache-1, volumes: [{size: 8GiB, datastore: ds-3}]}]
+  orders:
+    - [!one [vm clone cache-1 twin --start, volume create twin --from cache-1]]
+    - [template create full --from cache-1, template deploy full kiosk]
+
 # Availability
 
 heartbeats:

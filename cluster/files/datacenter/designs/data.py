@@ -15,8 +15,10 @@ from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes
 from cluster.files.datacenter.expansion.pool_expansion import pool, racks_of
 from cluster.files.datacenter.expansion.storage_expansion import datastores
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
-from cluster.files.datacenter.schema.pool_schema import Local
+from cluster.files.datacenter.schema.pool_schema import Local, Pool
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.storage_schema import Datastore
+from fusion.settings.platforms import defaults_of
 from fusion.spec import Datacenter, VolumeSpec
 from fusion.storage.local_volumes import entry_of
 from fusion.storage.swap_files import swap_file
@@ -25,13 +27,13 @@ from fusion.units import distinct_sizes, format_size
 
 
 def data_by_volume(old: Datacenter, on: Collection[str]) -> dict[VolumeKey, int]:
-    """Return the bytes in use of each volume that is ``on`` one of these datastores."""
+    """Return the bytes in use of each volume ``on`` one of these datastores, if they are known."""
     density = densities(old)
     exact, given = defaultdict[str, float](float), Counter[str]()  # so that rounding loses no byte
     found: dict[VolumeKey, int] = {}
     for key, volume in _volumes(old):
         name = volume.datastore
-        if entry_of(name, volume.host) not in on:
+        if entry_of(name, volume.host) not in on or volume.assumed_bytes:
             continue
         if not volume.name:  # the shared volume of a guest cluster has no share of the data
             exact[name] += volume.size_bytes * density.get((name, volume.thin), 0)
@@ -65,17 +67,19 @@ def with_data(
     """Return ``file`` with ``data`` in the key ``used`` of its datastores, if they have room."""
     in_use, allocated = _arriving(expand(file, hosts, vms), data)
 
-    def used(name: str, own_bytes: int, room_bytes: int, place: str) -> int:
+    def filled[Store: (Datastore, Pool, Local)](
+        entry: Store, name: str, room_bytes: int, place: str
+    ) -> Store:
         # Thick volumes and swap files are part of ``used``, wherever that is known.
-        total_bytes = own_bytes + allocated[name] if own_bytes or in_use[name] else 0
+        total_bytes = entry.used + allocated[name] if entry.used or in_use[name] else 0
         if total_bytes > room_bytes:
             mistakes.add(place, too_little_room(name, total_bytes, room_bytes))
-        return total_bytes
+        is_known = total_bytes or (name in in_use and defaults_of(file.platform))
+        return entry.changed(used=total_bytes) if is_known else entry
 
     def on_each_host(entry: Local, place: str) -> Iterator[Local]:
         for host in entry.hosts:
-            used_bytes = used(f"{entry.name}.{host}", entry.used, entry.capacity, place)
-            yield entry.changed(hosts=[host], used=used_bytes)
+            yield filled(entry.changed(hosts=[host]), f"{entry.name}.{host}", entry.capacity, place)
 
     storage, racks = file.storage, racks_of(hosts)
     arrays = []
@@ -85,15 +89,13 @@ def with_data(
             zip(array.datastores, datastores(array), strict=True)
         ):
             place = f"storage.arrays[{row}].datastores[{column}]"
-            stores.append(
-                entry.changed(used=used(spec.name, entry.used, spec.capacity_bytes, place))
-            )
+            stores.append(filled(entry, spec.name, spec.capacity_bytes, place))
         arrays.append(array.changed(datastores=stores))
     pools = []
     for row, each in enumerate(storage.pools):
         room_bytes = pool(each, racks).room_bytes(each.hosts)
         place = f"storage.pools[{row}]"
-        pools.append(each.changed(used=used(each.name, each.used, room_bytes, place)))
+        pools.append(filled(each, each.name, room_bytes, place))
     local = [
         single
         for row, each in enumerate(storage.local)

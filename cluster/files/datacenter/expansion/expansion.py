@@ -36,6 +36,7 @@ from cluster.files.datacenter.expansion.storage_expansion import (
     arrays,
     clients,
     counted_once,
+    datastores_stating_used,
     lease_and_renewal_s,
     volumes,
 )
@@ -53,10 +54,11 @@ from fusion.settings.gpus import HostGpus
 from fusion.settings.guest_defaults import guest_defaults
 from fusion.settings.hot_plug import GuestSystem
 from fusion.settings.numa import HostNuma, VmNuma
+from fusion.settings.platforms import defaults_of
 from fusion.settings.services import ServiceSpec
 from fusion.settings.traffic import Traffic
 from fusion.settings.vnics import VnicKind
-from fusion.storage.used_data import first_volumes, with_data_in_volumes
+from fusion.storage.used_data import first_volumes, with_assumed_data, with_data_in_volumes
 from fusion.vms.properties import PLAIN
 
 if TYPE_CHECKING:
@@ -72,6 +74,8 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
     guest_clusters = _guest_clusters(file, vms)
     services = _services(file, vms, guest_clusters)
     planned = tuple(vm for plan in vms for vm in vms_of(plan, file))
+    if defaults_of(file.platform):
+        planned = with_assumed_data(planned, datastores_stating_used(file.storage))
     datacenter = spec.Datacenter(
         name=file.datacenter,
         clusters=tuple(cluster_of(cluster) for cluster in file.clusters),

@@ -7,8 +7,8 @@ from itertools import groupby
 
 from cluster.files.datacenter.designs.flat import FlatFile, VmEntry
 from cluster.files.datacenter.designs.trees import Tree, entries, put
-from cluster.files.datacenter.schema.pool_schema import Local
-from cluster.files.datacenter.schema.storage_schema import Storage
+from cluster.files.datacenter.schema.pool_schema import Local, Pool
+from cluster.files.datacenter.schema.storage_schema import Datastore, Storage
 from cluster.files.yaml_text import size
 from fusion.spec import PlannedVm
 from fusion.storage.local_volumes import entry_of
@@ -47,26 +47,30 @@ def put_disks(flat: FlatFile, placed: Mapping[str, PlannedVm], *, has_switch: bo
 
 def put_used(tree: Tree, storage: Storage) -> None:
     """Write the key ``used`` of each datastore of ``tree`` as it is in ``storage``."""
-    used_bytes = {store.name: store.used for array in storage.arrays for store in array.datastores}
-    used_bytes |= {pool.name: pool.used for pool in storage.pools}
-    if not entries(tree, "storage.arrays") and any(used_bytes.values()) and storage.arrays:
+    used = {store.name: _used(store) for array in storage.arrays for store in array.datastores}
+    used |= {pool.name: _used(pool) for pool in storage.pools}
+    if not entries(tree, "storage.arrays") and any(used.values()) and storage.arrays:
         [array] = storage.arrays  # the default one
         datastores = [
             {"name": it.name, "capacity": size(it.capacity or 0)} for it in array.datastores
         ]
         tree.setdefault("storage", {})["arrays"] = [{"name": array.name, "datastores": datastores}]
     for entry in (*entries(tree, "storage.arrays.datastores"), *entries(tree, "storage.pools")):
-        put(entry, "used", used_bytes[entry["name"]] and size(used_bytes[entry["name"]]))
+        put(entry, "used", used[entry["name"]])
     if storage.local:
         tree["storage"]["local"] = list(_local_entries(storage.local))
 
 
+def _used(entry: Datastore | Pool | Local) -> str:
+    return size(entry.used) if "used" in entry.given else ""
+
+
 def _local_entries(local: list[Local]) -> Iterator[Tree]:
     """Yield one entry for each run of hosts whose datastores are alike."""
-    runs = groupby(local, lambda each: (each.name, each.capacity, each.used, each.replication))
-    for (name, capacity_bytes, used_bytes, replication_s), run in runs:
+    runs = groupby(local, lambda each: (each.name, each.capacity, _used(each), each.replication))
+    for (name, capacity_bytes, used, replication_s), run in runs:
         hosts = [host for each in run for host in each.hosts]
         entry: Tree = {"name": name, "hosts": hosts, "capacity": size(capacity_bytes)}
-        put(entry, "used", used_bytes and size(used_bytes))
+        put(entry, "used", used)
         put(entry, "replication", replication_s and f"{replication_s:g}s")
         yield entry

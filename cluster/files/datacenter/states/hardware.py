@@ -18,6 +18,7 @@ from fusion.hosts.compute.power_classes import CLASSES, assumed_watts
 from fusion.policy.launch_space import allocated_at_launch
 from fusion.policy.memory_settings import memory_limit_share
 from fusion.settings.balancing import BalancingSettings, PowerSettings
+from fusion.settings.platforms import defaults_of
 from fusion.storage.controllers import usual_controllers
 from fusion.storage.local_volumes import entry_of
 from fusion.storage.pool_spec import PoolSpec
@@ -158,20 +159,27 @@ def _power_class(host: spec.HostSpec) -> str:
 
 def storage_entry(state: spec.Datacenter, chosen: ChosenValues) -> Tree:
     allocated = allocated_at_launch(state)
+    volumes = [volume for vm in state.vms for volume in vm.spec.volumes]
+    with_data = {it.datastore for it in volumes if it.data_bytes}
+    # Without ``used: 0``, a real platform would assume data in volumes that are known to be empty.
+    known = {it.datastore for it in volumes if defaults_of(state.platform)}
+    known -= {it.datastore for it in volumes if it.assumed_bytes}
     arrays, pools, local = [], [], []
     racks = {host.rack for host in state.hosts}
     for array in state.arrays:
         stores = []
         for store in array.datastores:
-            used_bytes = (
-                min(allocated[store.name], store.capacity_bytes) if store.other_bytes else 0
-            )
+            has_data = store.other_bytes or store.name in with_data
+            used_bytes = min(allocated[store.name], store.capacity_bytes) if has_data else 0
+            empty = {"used": size(0)} if store.name in known and not used_bytes else {}
             if store.pool is None:
-                stores.append(_datastore(store, used_bytes))
+                stores.append(_datastore(store, used_bytes) | empty)
             elif store.host:
-                local.append(_local(store, used_bytes))
+                local.append(_local(store, used_bytes) | empty)
             else:
-                pools.append(_pool(array, store, used_bytes) | _controllers(state, store.pool))
+                pools.append(
+                    _pool(array, store, used_bytes) | _controllers(state, store.pool) | empty
+                )
         if stores:
             arrays.append(_array(array, stores, racks) | chosen.of_array(array))
     move_rate = state.move_bytes_s or None

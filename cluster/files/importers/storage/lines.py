@@ -54,7 +54,7 @@ def _line(datastore: Datastore, name: str, *pairs: tuple[str, str]) -> str:
     used_mib = (datastore.used_bytes or 0) // MIB
     lacking = [scalar(escaped(each)) for each in datastore.not_modelled]
     last = (
-        ("used", size(used_mib * MIB) if used_mib else ""),
+        ("used", "" if datastore.used_bytes is None else size(used_mib * MIB)),
         ("not_modelled", listing(lacking) if lacking else ""),
     )
     return f"- {mapping((('name', scalar(name)), *pairs, *last))}{comment(datastore.remarks)}"

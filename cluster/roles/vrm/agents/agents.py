@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.agents.array_pairs import ArrayPairWatch
 from cluster.roles.vrm.agents.client import AgentClient
+from cluster.roles.vrm.agents.data_copies import DataCopying
 from cluster.roles.vrm.agents.datastore_log import DatastoreLog
 from cluster.roles.vrm.agents.stale_copies import StaleCopies
 from cluster.roles.vrm.agents.witness_watch import WitnessWatch
@@ -27,6 +28,7 @@ class Agents:
     arrays: ArrayClient
     copies: StaleCopies
     datastores: DatastoreLog
+    copying: DataCopying
     array_pairs: ArrayPairWatch | None = None
     #: Pairs that cannot take over now, since they lack the witness. The set stays up to date.
     without_witness: Collection[str] = ()
@@ -62,6 +64,14 @@ def build(
         without_witness = witness.blocked
         core.hooks.serving.follow(lambda: core.spawn(witness.run()))
     datastores = DatastoreLog(core.store, arrays.catalog)
+    copying = DataCopying(core, arrays, network)
+    core.published.show(copying)
     return Agents(
-        client, arrays, StaleCopies(core, agents=client), datastores, pairs, without_witness
+        client,
+        arrays,
+        StaleCopies(core, agents=client),
+        datastores,
+        copying,
+        pairs,
+        without_witness,
     )

@@ -67,7 +67,7 @@ class ArrayClient(ArrayCalls[storage_pb2_grpc.StorageArrayStub]):
                     request.datastore.append(volume.datastore)
                     request.size_bytes.append(volume.size_bytes)
                     request.thin.append(volume.thin)
-                    request.data_bytes.append(volume.thin_data_bytes)
+                    request.data_bytes.append(volume.data_bytes)
                     if array in self.specs and self.specs[array].on_hosts:
                         request.vm_name.append(vm.name)
         if not any(request.data_bytes):

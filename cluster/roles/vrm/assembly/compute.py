@@ -79,7 +79,9 @@ class ComputeParts:
             restarted=restarted,
         )
         waits.build(core, power, self.availability, self.agents.without_witness)
-        self.pools = pools.build(core, datacenter, network, self.availability.failover)
+        self.pools = pools.build(
+            core, datacenter, network, self.availability.failover, self.agents.copying
+        )
         self.vms = vms.build(
             core,
             self.agents,

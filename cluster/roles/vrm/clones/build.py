@@ -72,6 +72,7 @@ def build(
         snapshots=snapshots,
         images=images,
         volumes=CloneVolumes(core, clones=clone_arrays, arrays=agents.arrays, retry_s=retry_s),
+        copying=agents.copying,
         start=CloneStart(
             core,
             group_start=GroupStart(core, starter=vms.starter, resolver=resolver),
@@ -96,6 +97,7 @@ def build(
             snapshots=snapshots,
             images=images,
             clones=clones,
+            copying=agents.copying,
         ),
         templates,
         images,

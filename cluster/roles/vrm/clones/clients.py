@@ -34,6 +34,7 @@ class CloneArrays(ArrayCalls[images_pb2_grpc.SnapshotsStub]):
             volumes=volumes[:1] if order.links_one else volumes,
             datastore=order.datastore,
             linked=order.linked,
+            without_data=order.is_test,
         )
         await self._call(array, lambda stub: stub.CloneVolumes, request, limit_s)
 

@@ -172,6 +172,7 @@ class Clones:
             memory=_has_memory(image),
             datastore=wanted.datastore and specs[0].volumes[0].datastore,
             host=wanted.host,
+            is_test=wanted.is_test,
         )
 
     def _checked_specs(

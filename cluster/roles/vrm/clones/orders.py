@@ -34,6 +34,7 @@ class CloneOrder:
     snapshot: int = 0
     complete: bool = False
     cancelled: bool = False
+    is_test: bool = False  # as in ``CloneSettings``
 
     @property
     def links_one(self) -> bool:

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import KW_ONLY, dataclass, replace
 from typing import Any
 
+from cluster.roles.vrm.agents.data_copies import CopyJob, DataCopying, volumes_of
 from cluster.roles.vrm.clones.copying import CloneVolumes
 from cluster.roles.vrm.clones.images import Images
 from cluster.roles.vrm.clones.orders import SEALED, CloneOrder
@@ -45,6 +46,7 @@ class CloneProcedure:
     images: Images
     volumes: CloneVolumes
     start: CloneStart
+    copying: DataCopying
 
     def __post_init__(self) -> None:
         self._interruptions: dict[Task, Interruption] = {}
@@ -96,14 +98,10 @@ class CloneProcedure:
     async def _make(self, task: Task) -> None:
         order = CloneOrder.of(task)
         clones = order.clones(self.core.inventory)
-
-        def progress(share: float) -> None:
-            self.core.tasks.progress(task, share / 2 if order.start else share)
-
         try:
             image = await self._image(task, order)
             with self._interruptions[task]:
-                await self.volumes.make(image, order, clones, progress)
+                await self._copy(task, image, order, clones)
             self.core.tasks.lock(task)
             with self.core.store.transaction():
                 for vm in clones:
@@ -119,6 +117,32 @@ class CloneProcedure:
         self._complete(task, order, clones, image)
         if order.start:
             await self._start(task, clones)
+
+    async def _copy(
+        self, task: Task, image: VmSnapshot, order: CloneOrder, clones: Sequence[Vm]
+    ) -> None:
+        """Make the volumes, which take their space at once, and then wait for their data."""
+        volumes = {} if order.linked or order.is_test else volumes_of(image.vm, image.number)
+        last_share = 0.5 if order.start else 1.0
+        has_load = bool(volumes) and any(image.vm.spec.disk_loads())
+        has_data = has_load or any(it.data_bytes or it.assumed_bytes for it in volumes.values())
+
+        def progress(share: float) -> None:
+            if not has_data:
+                self.core.tasks.progress(task, share * last_share)
+
+        await self.volumes.make(image, order, clones, progress)
+        job = CopyJob(
+            f"template {task.entity}" if task.kind == DEPLOY else f"VM {image.vm.title}",
+            volumes,
+            await self.copying.data_bytes(volumes, image.number),
+            vm=image.vm if task.kind == CLONE else None,
+            task=task,
+            targets=clones[0].spec.volumes,
+            times=len(clones),
+            last_share=last_share,
+        )
+        await self.copying.copy(job)
 
     async def _image(self, task: Task, order: CloneOrder) -> VmSnapshot:
         """Return the image of an order, a new hidden snapshot unless it has one."""

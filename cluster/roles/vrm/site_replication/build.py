@@ -64,6 +64,7 @@ def build(
         ),
         contents=contents,
         array_turns=array_turns,
+        copying=agents.copying,
     )
     outgoing = OutgoingCopies(
         core,
@@ -73,6 +74,7 @@ def build(
         instants=instants,
         contents=contents,
         array_turns=array_turns,
+        copying=agents.copying,
     )
     copies = GroupCopies(core, log=log, outgoing=outgoing, incoming=incoming, clones=clones)
     core.published.serve(GroupCopiesService(copies))

@@ -22,7 +22,7 @@ from fusion.storage.local_volumes import entry_of
 from fusion.vms.validation import complete_spec
 
 #: Fields of a volume that each datacenter has for itself. No volume shrinks.
-_PLACE = ("datastore", "array", "host", "data_bytes", "attachment", "id", "size_bytes")
+_PLACE = ("datastore", "array", "host", "attachment", "id", "size_bytes")
 
 
 @dataclass(eq=False)
@@ -99,7 +99,7 @@ class Descriptions:
     def _with_arrays(self, spec: VmSpec) -> VmSpec:
         """Return ``spec`` with the array of each volume, which keeps its index and its name."""
         pairs = zip(self.volumes.with_volumes(spec).volumes, spec.volumes, strict=True)
-        volumes = (replace(own, index=it.index, name=it.name) for own, it in pairs)
+        volumes = (replace(own.with_data_of(it), index=it.index, name=it.name) for own, it in pairs)
         return replace(spec, volumes=tuple(volumes))
 
     def _cards(

@@ -10,6 +10,7 @@ from functools import partial
 from typing import NamedTuple
 
 from cluster.roles.vrm.agents.array_client import ArrayClient
+from cluster.roles.vrm.agents.data_copies import DataCopying, volumes_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.export_import.clients import TransferArrays
 from cluster.roles.vrm.inventory.records import Vm
@@ -23,8 +24,9 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.convert import vm_from_message, vm_to_message
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
+from fusion.base.reasons import LackOfRoom
 from fusion.base.valid_names import cut_to_size
-from fusion.errors import FusionError, InvalidInput, NotFound, Refused
+from fusion.errors import DatastoreFull, FusionError, InvalidInput, NotFound, Refused
 from fusion.spec import VmSpec
 from fusion.storage.attached_volumes import volumes_in
 from fusion.vms.states import VmState
@@ -61,6 +63,7 @@ class IncomingCopies:
     volumes: CopyVolumes
     contents: TransferArrays
     array_turns: ArrayTurns
+    copying: DataCopying
 
     async def begin(self, request: pb.BeginCopyRequest) -> pb.BeginCopyReply:
         """Prepare the volumes of all VMs; return those that have the content of a common copy.
@@ -89,12 +92,24 @@ class IncomingCopies:
             record.changed = True
             self.log.put(group)
         await self._prepare(group, self.vms_of(incoming), planned, base if changed else None)
+        try:
+            for vm, wanted in zip(self.vms_of(incoming), request.vms, strict=True):
+                await self._set_data(vm, wanted.data_bytes)
+        except DatastoreFull as lack:
+            self.core.spawn(self._abandon(group, request.copy))
+            raise Refused(LackOfRoom(str(lack))) from None
         return pb.BeginCopyReply(
             base=base.id if base.vms else None,
             based=[pb.BasedVolumes(indexes=each.based) for each in planned],
             now_s=self.core.clock.now(),
             begun=incoming.begun,
         )
+
+    async def _set_data(self, vm: Vm, sizes: Sequence[int]) -> None:
+        """Take the space for the data of each volume. Raises ``DatastoreFull``."""
+        for (volume, spec), size_bytes in zip(volumes_of(vm).items(), sizes, strict=False):
+            if size_bytes:
+                await self.copying.set_data(volume, spec.array, size_bytes)
 
     async def _prepare(
         self, group: str, vms: Sequence[Vm], planned: Sequence[_Planned], base: pb.StoredCopy | None
@@ -318,7 +333,8 @@ class IncomingCopies:
         """Create the VM of a copy; it has another name while one of that name is replaced."""
         if self.core.inventory.vm_named(spec.name) is not None:
             spec = self._with_free_name(spec)
-        (vm,) = self.core.inventory.catalog.create([(spec, "")])
+        empty = tuple(volume.with_data_of(None) for volume in spec.volumes)  # until it is complete
+        (vm,) = self.core.inventory.catalog.create([(replace(spec, volumes=empty), "")])
         return vm
 
     def _with_free_name(self, spec: VmSpec) -> VmSpec:

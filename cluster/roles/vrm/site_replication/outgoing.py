@@ -9,6 +9,7 @@ from dataclasses import KW_ONLY, dataclass, field, replace
 from functools import partial
 from typing import NamedTuple
 
+from cluster.roles.vrm.agents.data_copies import CopyJob, DataCopying, volumes_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.export_import.clients import TransferArrays
 from cluster.roles.vrm.inventory.records import Vm
@@ -23,11 +24,13 @@ from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1 import transfers_pb2
 from cluster.runtime.interruption import Interruption
 from fusion.base.reasons import ObstacleKind, blocked_by
+from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.networks.card_numbers import by_number
 from fusion.networks.switching.config import Binding
-from fusion.spec import Vnic
-from fusion.storage.attached_volumes import volumes_in, without_volume
+from fusion.spec import Vnic, VolumeSpec
+from fusion.storage.attached_volumes import id_of, volumes_in, without_volume
+from fusion.storage.data_copies import timed_bytes
 from fusion.vms.states import VmState
 
 #: Volumes of a group that are sent at the same time.
@@ -75,6 +78,11 @@ class _Order:
     ahead_s: float = 0.0
     begun: int = 0
     changed: list[_Changed] = field(default_factory=list)
+    #: Whether it is the first copy of a group of the datacenter file, whose data is there already.
+    is_seeded: bool = False
+    data_bytes: dict[VolumeId, int] = field(default_factory=dict)
+    #: Volumes whose data the peer lacks.
+    unseeded: dict[VolumeId, VolumeSpec] = field(default_factory=dict)
 
 
 @dataclass(eq=False)
@@ -89,6 +97,7 @@ class OutgoingCopies:
     instants: JointSnapshots
     contents: TransferArrays
     array_turns: ArrayTurns
+    copying: DataCopying
 
     async def check(self, group: str, vms: Sequence[Vm], peer: Peer) -> None:
         """Raise ``FusionError`` unless ``peer`` has everything that ``vms`` need."""
@@ -120,11 +129,16 @@ class OutgoingCopies:
         record.served = True
         self.log.put(group)
         order = _Order(group, vms, copy, peer, turn)
+        is_declared = any(it.name == group for it in self.core.inventory.datacenter.site_groups)
+        order.is_seeded = is_declared and not self.core.store.counter(f"site seeded {group}")
         try:
             with interruption:
+                for each in snapshots:
+                    volumes = volumes_of(each.vm, each.number)
+                    order.data_bytes |= await self.copying.data_bytes(volumes, each.number)
                 while not await self._send_content(order):
                     pass
-                await self._stream_changes(order)
+                await self._send_data(order)
         except FusionError:
             record.copies.remove(copy)
             self.log.put(group)
@@ -137,6 +151,8 @@ class OutgoingCopies:
         with interruption:
             await ask(peer, self.core.clock, lambda stub: stub.CompleteCopy, complete)
         copy.complete = True
+        if order.is_seeded:
+            self.core.store.raise_counter(f"site seeded {group}")
         self._keep_only(group, copy)
         return copy
 
@@ -158,8 +174,20 @@ class OutgoingCopies:
             volume_bytes=sum(reply.volume_bytes for reply in replies),
         )
 
+    async def _send_data(self, order: _Order) -> None:
+        """Wait for the line, and for the arrays to read the volumes that are sent as a whole."""
+        began_s = self.core.clock.now()
+        job = CopyJob(f"group {order.group}", order.unseeded, order.data_bytes)
+        try:
+            async with asyncio.TaskGroup() as both:
+                both.create_task(self.copying.copy(job))
+                both.create_task(self._stream_changes(order))
+        except ExceptionGroup as failures:
+            raise failures.exceptions[0] from None
+        order.peer.streamed_s += self.core.clock.now() - began_s
+
     async def _stream_changes(self, order: _Order) -> None:
-        """Use the line for as long as the changes of disk loads need it."""
+        """Use the line for as long as the bytes without blocks need it."""
         size_bytes = sum(each.size_bytes for each in order.changed)
         if not size_bytes:
             return
@@ -172,10 +200,8 @@ class OutgoingCopies:
                 await self.contents.insist(partial(self.contents.count_changes, array, request))
                 await ask(peer, self.core.clock, lambda stub: stub.WriteCopy, target)
 
-        began_s = self.core.clock.now()
         await peer.link.stream(size_bytes, check_ends)
         peer.sent_bytes += size_bytes
-        peer.streamed_s += self.core.clock.now() - began_s
 
     def _keys(self, record: pb.StoredGroup, vms: Sequence[Vm]) -> list[str]:
         """Return the names of VMs that are the same at both datacenters."""
@@ -206,6 +232,7 @@ class OutgoingCopies:
             base = {vm.key: vm.snapshot for vm in found.vms}
             self._keep_only(order.group, found, order.copy)
         order.changed.clear()
+        order.unseeded.clear()
         at_once = asyncio.Semaphore(AT_ONCE)
         try:
             async with asyncio.TaskGroup() as sending:
@@ -237,7 +264,11 @@ class OutgoingCopies:
             whole = [index for key, index in order.whole if key == stored.key]
             assigned = [k for k, card in by_number(vm.spec.vnics).items() if not card.address]
             request.vms.add(
-                key=stored.key, spec=vm_to_message(spec), whole=whole, assigned=assigned
+                key=stored.key,
+                spec=vm_to_message(spec),
+                whole=whole,
+                assigned=assigned,
+                data_bytes=[order.data_bytes.get(it, 0) for it in volumes_of(vm, stored.snapshot)],
             )
         return request
 
@@ -278,13 +309,16 @@ class OutgoingCopies:
                 volume=volume,
                 begun=order.begun,
             )
+            volume_id, first_bytes = id_of(vm.number, index, spec), 0
+            if not (wanted.since or order.is_seeded):
+                order.unseeded[volume_id] = spec
+                first_bytes = timed_bytes(spec, order.data_bytes[volume_id])
             async with at_once:
                 async for reply in self._read(spec.array, wanted, stored.key):
                     if reply.blocks:
                         await self._send_blocks(peer, part(blocks=reply.blocks))
-                    if reply.changed_bytes and not reply.more:
-                        changed = _Changed(reply.changed_bytes, spec.array, wanted, part())
-                        order.changed.append(changed)
+                    if not reply.more and (size_bytes := max(reply.changed_bytes, first_bytes)):
+                        order.changed.append(_Changed(size_bytes, spec.array, wanted, part()))
 
     async def _send_blocks(self, peer: Peer, part: pb.WriteCopyRequest) -> None:
         size_bytes = sum(block.size_bytes for block in part.blocks)

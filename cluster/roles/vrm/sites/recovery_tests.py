@@ -134,7 +134,7 @@ class RecoveryTests:
             needs = tuple(_need_of_clone(need, clone_names, prefix) for need in vm.spec.boot_needs)
             spec = replace(vm.spec, vnics=self.networks.cards(vm.spec, prefix), boot_needs=needs)
             changes = Changes(vm_to_message(spec), FieldMask(paths=["vnics", "boot_needs"]))
-            settings = CloneSettings(clone_names[vm.name])
+            settings = CloneSettings(clone_names[vm.name], is_test=True)
             orders[vm.name] = self.copies.clone(group.name, vm, settings, "", changes)
         while task not in self._called_off and not all(each.ended for each in orders.values()):
             await self.core.clock.sleep(self.core.interval_s / 2)

@@ -32,7 +32,7 @@ def build(
     """
     limit_s = datacenter.renewal_s
     arrays = SnapshotArrays(network, limit_s=limit_s)
-    orders = SnapshotOrders(core, log, arrays, retry_s=limit_s)
+    orders = SnapshotOrders(core, log, arrays, retry_s=limit_s, copying=agents.copying)
     hosts = SnapshotHosts(network, core.clock, interval_s=core.interval_s)
     snapshots = VmSnapshots(
         core,

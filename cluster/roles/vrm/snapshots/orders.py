@@ -8,6 +8,7 @@ from dataclasses import KW_ONLY, dataclass
 from functools import partial
 
 from cluster.roles.vrm.agents.array_client import ArrayUnavailable
+from cluster.roles.vrm.agents.data_copies import DataCopying, volumes_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.snapshots.clients import SnapshotArrays
@@ -33,6 +34,7 @@ class SnapshotOrders:
     arrays: SnapshotArrays
     _: KW_ONLY
     retry_s: float
+    copying: DataCopying
 
     def __post_init__(self) -> None:
         self._hidden: set[int] = set()  # numbers of VMs of which a hidden snapshot is taken
@@ -116,6 +118,9 @@ class SnapshotOrders:
 
     async def drop(self, snapshot: VmSnapshot) -> None:
         """Have all arrays drop a snapshot, and delete its record last."""
+        if (task := self.task_of(snapshot)) is not None and task.kind == DELETE:
+            vm, number = snapshot.vm, snapshot.number
+            await self.copying.merge(snapshot.title, volumes_of(vm, number), number, task, vm)
         for array in snapshot.vm.spec.arrays:
             await self.insist(snapshot, array, partial(self.arrays.drop, array, snapshot))
         with suppress(FusionError):  # the folder then goes with its VM

@@ -130,6 +130,12 @@ class VrmStore:
             self._counters[key] = value
         self.write("INSERT OR REPLACE INTO meta VALUES (?, ?)", (key, value))
 
+    def delete_counter(self, key: str) -> None:
+        """Forget the durable counter ``key``, if it was raised."""
+        if self.counter(key):
+            self.set_counter(key, 0)
+            self.write("DELETE FROM meta WHERE key = ?", (key,))
+
     def number_objects(self, count: int = 1, *, planned: bool = False) -> int:
         """Return the last of ``count`` new numbers for VMs and volumes.
 

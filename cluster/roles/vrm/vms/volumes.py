@@ -86,7 +86,7 @@ class VmVolumes:
             raise InvalidInput(
                 caused_by(f"{violation.place(where)}: {violation.sentence}", violation.problem)
             )
-        volume = replace(volume, partition_offset=0, partition_bytes=0, data_bytes=0)
+        volume = replace(volume, partition_offset=0, partition_bytes=0).with_data_of(None)
         return replace(volume, array=array, index=0, name="", attachment=0, id=None)
 
     # Creating

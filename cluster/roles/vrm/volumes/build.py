@@ -88,6 +88,7 @@ def build(
         checks=checks,
         arrays=arrays,
         repetition=repetition,
+        copying=agents.copying,
     )
     copies = VolumeCopies(
         core,
@@ -99,10 +100,11 @@ def build(
         arrays=arrays,
         repetition=repetition,
         procedure=procedure,
+        copying=agents.copying,
     )
     live = build_live_moves(core, datacenter, network, lost=lost, speed=speed)
     core.volumes = VolumesFacade(log, checks, live)
-    room = Room(core, arrays=arrays, datastores=agents.arrays)
+    room = Room(core, arrays=arrays, datastores=agents.arrays, copying=agents.copying)
     moves = VolumeMoves(
         core,
         log=log,
@@ -111,7 +113,7 @@ def build(
         copies=copies,
         checks=MoveChecks(checks),
         live=live,
-        used_data=UsedDataCopies(core, room=room, live=live),
+        used_data=UsedDataCopies(core, copying=agents.copying, room=room, live=live),
         room=room,
         plugging=plugging,
         arrays=arrays,

@@ -95,9 +95,11 @@ class VolumeArrays(ArrayCalls[volumes_pb2_grpc.ArrayVolumesStub]):
         )
         return await self._call(array, lambda stub: stub.ReadVolume, request, self._transfer_s)
 
-    async def clear(self, volume: LooseVolume) -> None:
+    async def clear(self, volume: LooseVolume, data_bytes: int = 0) -> None:
         """Delete the content of a volume, which then takes that of the number that it has now."""
-        request = pb.ClearVolumeRequest(volume=_id(volume.id), attachment=volume.spec.attachment)
+        request = pb.ClearVolumeRequest(
+            volume=_id(volume.id), attachment=volume.spec.attachment, data_bytes=data_bytes
+        )
         await self._call(volume.spec.array, lambda stub: stub.ClearVolume, request)
 
     async def write(self, volume: LooseVolume, blocks: Iterable[storage_pb2.Block]) -> None:
@@ -114,7 +116,7 @@ class VolumeArrays(ArrayCalls[volumes_pb2_grpc.ArrayVolumesStub]):
         request = pb.MoveVolumeRequest(volume=_id(volume_id), datastore=datastore, number=number)
         await self._call(array, lambda stub: stub.MoveVolume, request, MOVE_LIMIT_S)
 
-    async def receive(self, volume: LooseVolume) -> None:
+    async def receive(self, volume: LooseVolume, data_bytes: int) -> None:
         """Create a volume that comes from another array."""
         spec = volume.spec
         request = pb.ReceiveVolumeRequest(
@@ -123,7 +125,7 @@ class VolumeArrays(ArrayCalls[volumes_pb2_grpc.ArrayVolumesStub]):
             datastore=spec.datastore,
             size_bytes=spec.size_bytes,
             thin=spec.thin,
-            data_bytes=spec.thin_data_bytes,
+            data_bytes=data_bytes,
         )
         await self._call(spec.array, lambda stub: stub.ReceiveVolume, request)
 

@@ -11,6 +11,7 @@ from dataclasses import KW_ONLY, dataclass, replace
 from functools import partial
 from typing import NamedTuple
 
+from cluster.roles.vrm.agents.data_copies import CopyJob, DataCopying
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.snapshots.references import ImageUser
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, SnapshotState, VmSnapshot
@@ -75,6 +76,7 @@ class VolumeCopies:
     arrays: VolumeArrays
     repetition: Repetition
     procedure: VolumeProcedure
+    copying: DataCopying
 
     def __post_init__(self) -> None:
         self._interruptions: dict[Task, Interruption] = {}
@@ -123,7 +125,7 @@ class VolumeCopies:
                     self.snapshot_log.set_state(snapshot, SnapshotState.READY)
                 if task.kind == CREATE:
                     await attempt(partial(self.arrays.create, volume))
-                await attempt(partial(self.arrays.clear, volume))
+                await self._copy_data(volume, order, task)
                 await self.transfer(volume, order, task)
         except FusionError as failure:
             if not task.ended:
@@ -138,6 +140,16 @@ class VolumeCopies:
             self.core.outcomes.succeed(
                 task, f"volume {volume.title} now contains a copy of {order.volume}"
             )
+
+    async def _copy_data(self, volume: LooseVolume, order: CopyOrder, task: Task) -> None:
+        """Give a volume the data of its source in place of its content, and take the time."""
+        found = self.log.find(order.volume)
+        source = {found.id: found.spec}
+        data_bytes = await self.copying.data_bytes(source, order.snapshot)
+        await self.repetition.attempt(partial(self.arrays.clear, volume, data_bytes[found.id]))
+        title = f"volume {found.title}"
+        job = CopyJob(title, source, data_bytes, vm=found.vm, task=task, targets=[volume.spec])
+        await self.copying.copy(job)
 
     async def transfer(self, volume: LooseVolume, order: CopyOrder, task: Task) -> None:
         """Write all blocks of a source, in the order of their offsets. Raises ``FusionError``."""
@@ -164,7 +176,8 @@ class VolumeCopies:
                 self.log.put(volume.id, volume.spec, VolumeState.DELETING)
                 text = f"volume {volume.title} was not created: {reason}"
             else:
-                self.log.put(volume.id, self.numbered(volume.spec), VolumeState.CREATING)
+                empty = self.numbered(volume.spec.with_data_of(None))
+                self.log.put(volume.id, empty, VolumeState.CREATING)
                 text = f"volume {volume.title} is now empty: {reason}"
             self._release(order, task)
             if reason == CANCELLED:

@@ -100,7 +100,7 @@ class Evacuations:
         self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
-        is_copying = self.orders.moves.used_data.is_running
+        is_copying = self.orders.moves.used_data.copying.is_running
         for evacuation in self._under_way.values():
             if evacuation.moves and all(map(is_copying, evacuation.moves.values())):
                 conditions.waiting_tasks.add(evacuation.task)

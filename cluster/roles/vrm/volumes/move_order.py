@@ -38,7 +38,7 @@ class MoveOrder:
     epoch: int = 0
     epoch_moved: int = 0
     to_host: str = ""  # of a local datastore
-    data_left_bytes: int = 0  # data of ``used`` that has yet to be copied
+    data_left_bytes: int = 0  # size of its data, until all of that is copied
     has_room: bool = False  # the copy of that data has begun, after a check of the target
 
     @staticmethod

@@ -3,7 +3,7 @@
 An array moves a volume among its own datastores in one step, with its snapshots, whatever its VM
 does. Another array gets a copy first: from the host if the VM runs (``live_moves.py``), or else
 from the VRM. Once the outcome is stored, the original or the copy is deleted, however long that
-takes. Either move begins with the time for the data of ``used`` (``used_data.py``).
+takes. Either move begins with the time for its data (``used_data.py``).
 """
 
 from __future__ import annotations
@@ -36,6 +36,7 @@ from cluster.runtime.interruption import Interruption
 from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import VolumeSpec
+from fusion.storage.data_copies import timed_bytes
 from fusion.vms.states import VmState
 
 #: Kind of the tasks.
@@ -81,7 +82,7 @@ class VolumeMoves:
             datastore=target.datastore,
             to_host=target.host,
             content=self.core.store.raise_counter("snapshot", by=2) - 1,
-            data_left_bytes=found.spec.data_bytes,
+            data_left_bytes=timed_bytes(found.spec, found.spec.data_bytes),
         )
         if order.across and vm is not None and vm.host is not None:
             order = self.live.reserve(order, vm, vm.host)
@@ -134,6 +135,17 @@ class VolumeMoves:
 
     async def _move_within(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
         """Have one array move a volume to another of its datastores."""
+        # Only the array knows what disk loads have written.
+        while not (order.data_left_bytes or order.has_room):
+            try:
+                if not await self.used_data.count(found, attempts=1):
+                    break
+            except ArrayUnavailable as silence:
+                self.core.tasks.set_wait_reason(task, f"waiting: {silence}")
+                await self.core.clock.sleep(self.repetition.retry_s)
+            else:
+                order = replace(order, data_left_bytes=1)
+                self._allow_cancelling(found, task)
         if order.data_left_bytes and (failure := await self._copy_within(found, order, task)):
             self._end(found, replace(MoveOrder.of(task), failure=failure), task)
             return
@@ -157,11 +169,11 @@ class VolumeMoves:
         self._end(found, order, task)
 
     async def _copy_within(self, found: FoundVolume, order: MoveOrder, task: Task) -> str:
-        """Wait for the data of ``used``; return the reason if the volume has to stay."""
+        """Wait for the data; return the reason if the volume has to stay."""
         try:
             with self._copying[task][1]:
                 await self._check_room(found, order)
-                await self.used_data.copy(found, task)
+                await self.used_data.copy(found, task, await self.used_data.count(found))
         except FusionError as failure:
             return str(failure)
         finally:
@@ -200,8 +212,10 @@ class VolumeMoves:
         attempt = self.repetition.attempt
         await self._check_room(found, order)
         copy = LooseVolume(found.id, order.placed(found, order.content), VolumeState.CREATING)
-        await attempt(partial(self.arrays.receive, copy))
-        await self.used_data.copy(found, task)
+        data_bytes = await self.used_data.count(found)
+        await attempt(partial(self.arrays.receive, copy, data_bytes))
+        await self.used_data.copy(found, task, data_bytes)
+        await self.used_data.add_growth(found, order, data_bytes)
         snapshot = self.snapshot_log.get(order.snapshot)
         if snapshot is not None:
             await self.snapshots.take(snapshot)

@@ -84,7 +84,7 @@ class VolumeOrders:
             spec = replace(spec, partition_bytes=spec.size_bytes // MAX_MEMBERS)
         with self.core.store.transaction():
             if origin is not None:
-                spec = self.copies.numbered(spec)
+                spec = self.copies.numbered(spec.with_data_of(origin.spec))
             volume = self.log.put(self.log.new_id(), spec, VolumeState.CREATING)
             task = self._open(CREATE, volume, request_id)
             if origin is not None:
@@ -102,7 +102,7 @@ class VolumeOrders:
             raise Refused(f"volume {found.title} already contains a copy of {origin.title}")
         _check_fits(origin, found.spec.size_bytes)
         with self.core.store.transaction():
-            spec = self.copies.numbered(found.spec)
+            spec = self.copies.numbered(found.spec.with_data_of(origin.spec))
             volume = self.log.put(found.id, spec, VolumeState.CREATING)
             task = self._open(COPY, found, request_id)
             self.copies.begin(volume, origin, task)
@@ -285,7 +285,7 @@ class VolumeOrders:
                 raise InvalidInput(str(violation))
             if self.log.known(name) or name.startswith("vol-"):
                 raise InvalidInput(f"name: volume {name} already exists; choose another name")
-        return self._placed(replace(wanted, name=name, data_bytes=0), vm)
+        return self._placed(replace(wanted, name=name).with_data_of(None), vm)
 
     def _placed(self, wanted: VolumeSpec, vm: Vm | None = None) -> VolumeSpec:
         """Return a specification with the array of its datastore, by default of the first one."""

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, dataclass
 
-from cluster.roles.vrm.agents.array_client import ArrayClient, ArrayUnavailable
+from cluster.roles.vrm.agents.array_client import ArrayClient
+from cluster.roles.vrm.agents.data_copies import DataCopying
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.volumes.clients import VolumeArrays
 from cluster.roles.vrm.volumes.volume_log import FoundVolume
@@ -14,7 +15,6 @@ from fusion.base.volume_id import VolumeId
 from fusion.errors import Refused
 from fusion.storage.attached_volumes import is_first
 from fusion.storage.evacuation import Space
-from fusion.storage.pool_spec import Condition
 from fusion.storage.swap_files import swap_bytes
 from fusion.units import format_size
 from fusion.vms.states import VmState
@@ -28,6 +28,7 @@ class Room:
     _: KW_ONLY
     arrays: VolumeArrays
     datastores: ArrayClient
+    copying: DataCopying
 
     async def spaces(self, array: str) -> list[Space]:
         """Return the datastores of ``array``."""
@@ -70,9 +71,4 @@ class Room:
 
     def check_served(self, found: FoundVolume, datastore: str) -> None:
         """Check that disks of hosts serve both ends of a copy. A stall or a block may pass."""
-        pools = self.core.pools
-        if condition := pools.volume_conditions().get((found.spec.array, str(found.id))):
-            error = Refused if condition == Condition.LOST else ArrayUnavailable
-            raise error(f"{found.id} on datastore {found.spec.datastore} is {condition}")
-        if not pools.is_served(datastore):
-            raise ArrayUnavailable(f"datastore {datastore} is stalled or blocked")
+        self.copying.check_served({found.id: found.spec}, [datastore])

@@ -6,9 +6,11 @@ do anything meanwhile.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 from functools import partial
 
+from cluster.roles.vrm.agents.data_copies import DataCopying
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotState
 from cluster.roles.vrm.tasks.kinds import RESTARTED
@@ -20,7 +22,7 @@ from cluster.roles.vrm.volumes.repetition import Repetition
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshot, VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from fusion.base.reasons import caused_by
-from fusion.errors import FusionError, InvalidInput, Refused
+from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.programs.data import NotWithProgram
 from fusion.vms.rules import check_snapshot_name
 
@@ -42,6 +44,7 @@ class VolumeSnapshots:
     checks: VolumeChecks
     arrays: VolumeArrays
     repetition: Repetition
+    copying: DataCopying
 
     def __post_init__(self) -> None:
         self._resumed: set[int] = set()
@@ -108,6 +111,11 @@ class VolumeSnapshots:
 
     async def drop(self, snapshot: VolumeSnapshot, task: Task | None) -> None:
         """Delete a snapshot on its array, and its record last."""
+        if task is not None:
+            with suppress(NotFound):  # it was deleted with its VM
+                found = self.volumes.find(str(snapshot.volume))
+                volumes = {found.id: found.spec}
+                await self.copying.merge(snapshot.title, volumes, snapshot.number, task, found.vm)
         await self.repetition.insist(partial(self.arrays.drop, snapshot), task)
         with self.core.store.transaction():
             self.log.remove(snapshot)

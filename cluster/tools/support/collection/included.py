@@ -105,12 +105,13 @@ TABLES: Mapping[str, Mapping[str, str]] = {
     },
     "requests": {"requests": _REQUESTS},
     "array": {
-        "volumes": "vm position datastore size_bytes thin",
+        "volumes": "vm position datastore size_bytes thin data_bytes",
         "locks": "vm epoch",
         "memories": "number datastore total_parts",
         "memory_images": "vm epoch memory",
         "snapshot_memories": "vm snapshot memory",
-        "layers": "number vm volume place snapshot parent alone for_copy changed_bytes grown_bytes",
+        "layers": """number vm volume place snapshot parent alone for_copy changed_bytes grown_bytes
+            copy_bytes""",
         "dropped_snapshots": "vm snapshot",
         "attachments": "number position vm volume attachment",
         "volume_snapshots": "number position last",
