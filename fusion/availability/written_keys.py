@@ -8,6 +8,7 @@ from fusion.settings.services import USUAL_OBJECTIVE
 
 OBJECTIVE_KEY = "services.objective"
 RACK_KEY = "hosts.rack"
+USED_KEY = "datastores.used"
 
 
 def written_key(key: str, owner: str) -> str:

@@ -29,13 +29,15 @@ from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.availability.assumed_values import has_usual_takeover, usual_takeover_s
 from fusion.availability.guest_clusters.spec import DEMO_TAKEOVER_S
+from fusion.availability.written_keys import USED_KEY, written_key
 from fusion.hosts.chassis import with_separable_hosts
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.policy.memory_settings import memory_limit_share, ratio_of
 from fusion.settings.guest_defaults import DEFAULT_PROFILE, guest_defaults
-from fusion.settings.platforms import ARRAY_BOOT_KEY, ARRAY_TAKEOVER_KEY, default_s
+from fusion.settings.platforms import ARRAY_BOOT_KEY, ARRAY_TAKEOVER_KEY, default_s, defaults_of
 from fusion.settings.services import ServiceSpec
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter, HostSpec, PlannedVm, VmSpec
+from fusion.storage.used_data import with_assumed_data
 
 #: Values by the paths of their keys, in the form of a file.
 _Keys = Mapping[str, Any]
@@ -99,7 +101,7 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
         site.with_hosts(map(host, site.hosts)),
         platform=platform,
         clusters=tuple(clusters.values()),
-        vms=tuple(map(vm, site.vms)),
+        vms=tuple(map(vm, _with_data_on(site, platform))),
         arrays=tuple(map(array, site.arrays)),
         guest_clusters=guest_clusters,
         services=tuple(map(service, site.services)),
@@ -117,6 +119,21 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
     notes = (note for note in site.notes if not note.startswith(outdated))
     changed = replace(changed, notes=(*notes, *fragile_quorums(changed), *paired_manager(changed)))
     return with_separable_hosts(changed)
+
+
+def _with_data_on(site: Datacenter, platform: str) -> tuple[PlannedVm, ...]:
+    """Return the VMs of ``site``, with the data that ``platform`` assumes in their volumes."""
+    if bool(defaults_of(platform)) == bool(defaults_of(site.platform)):
+        return site.vms
+    stated = {
+        store.name
+        for array in site.arrays
+        for store in array.datastores
+        if store.other_bytes
+        or written_key(USED_KEY, store.name) in site.written_keys
+        or not defaults_of(platform)
+    }
+    return with_assumed_data(site.vms, stated)
 
 
 def own_site_keys(site: Datacenter) -> _Keys:

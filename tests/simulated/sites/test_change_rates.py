@@ -65,7 +65,9 @@ def test_a_sufficient_line_keeps_the_rpo_from_the_first_interval(lasting_s):
         assert max(ages_s(paris, lasting_s)) <= 30
         assert not was_late(paris)
         assert group(paris).change_bps == pytest.approx(8 * LINE_BYTES_S / 1.2)
-        assert all(each.allocated_bytes < MIB for each in paris.datastores)
+        # The thin volume has grown, and the snapshots for copies take nothing.
+        (volume,) = paris.volumes
+        assert volume.allocated_bytes == pytest.approx(lasting_s * LINE_BYTES_S / 1.2, rel=0.1)
 
 
 @pytest.mark.parametrize("lasting_s", DURATIONS)

@@ -22,13 +22,14 @@ from typing import Any
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import (
     RENEWALS_PER_LEASE,
+    datastores_stating_used,
     lease_and_renewal_s,
 )
 from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
 from cluster.files.datacenter.schema.storage_schema import Storage
 from cluster.files.datacenter.schema.vm_schema import VmGroup
 from fusion.availability.assumed_values import ASKED_KEYS
-from fusion.availability.written_keys import takeover_key
+from fusion.availability.written_keys import USED_KEY, takeover_key, written_key
 from fusion.settings.guest_faults import GuestFaultResponse
 from fusion.settings.platforms import (
     ARRAY_BOOT_KEY,
@@ -105,6 +106,7 @@ def written_keys(
     }
     platform_paths = (path for platform in PLATFORMS.values() for path in platform.defaults)
     keys = list(_written_takeovers(file))
+    keys += (written_key(USED_KEY, name) for name in sorted(datastores_stating_used(file.storage)))
     for path in (it for it in dict.fromkeys((*platform_paths, *ASKED_KEYS)) if it != TAKEOVER_KEY):
         list_path = next((each for each in lists if path.startswith(f"{each}.")), None)
         if list_path is not None:
