@@ -143,6 +143,10 @@ def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
         return True
     if name in _OF_STOPPED_VMS:
         return alarm["vm"] not in truth.now.working
+    if name in ("datastore.degraded", "datastore.blocked"):
+        pool = datacenter.pools.get(alarm["object"])
+        if pool and any(vm not in truth.now.working for _, vm in pool.controllers):
+            return True
     if name.startswith("service."):
         groups = groups_of(alarm["object"], datacenter.services)
         lacks_vms = any(not truth.now.reachable.issuperset(group.vms) for group in groups)
