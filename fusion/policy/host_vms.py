@@ -6,13 +6,13 @@ takes them off the room of that host, like its Dom0.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, fields, replace
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from fusion.spec import Datacenter, DatastoreSpec, HostSpec, VmSpec
+from fusion.spec import Datacenter, HostSpec, VmSpec
 from fusion.vms.guest.expected import expected_mhz
 
 if TYPE_CHECKING:
@@ -98,10 +98,10 @@ def workloads_only(datacenter: Datacenter) -> Datacenter:
     vrm_vms = tuple(vm for vm in datacenter.manager.vms if vm not in stopped)
     smaller = datacenter.with_hosts(less_own_vms(datacenter.hosts, own))
     off = {
-        name: tuple(each for each in pool.controllers if each[1] in stopped)
+        name: replace(pool, controllers=tuple(it for it in pool.controllers if it[1] in stopped))
         for name, pool in datacenter.pools.items()
     }
-    smaller = _with_controllers(smaller, off)  # the others count as part of their hosts
+    smaller = smaller.with_pools(off)  # the others count as part of their hosts
     return replace(smaller, vms=tuple(vms), manager=replace(datacenter.manager, vms=vrm_vms))
 
 
@@ -111,16 +111,5 @@ def with_own_vms(workloads: Datacenter, whole: Datacenter) -> Datacenter:
     if not own:
         return workloads
     vms = tuple(own.get(vm.spec.name, vm) for vm in workloads.vms)
-    workloads = _with_controllers(workloads, {n: it.controllers for n, it in whole.pools.items()})
+    workloads = workloads.with_pools(whole.pools)
     return replace(workloads.with_hosts(whole.hosts), vms=vms, manager=whole.manager)
-
-
-def _with_controllers(
-    datacenter: Datacenter, of_pool: Mapping[str, tuple[tuple[str, str], ...]]
-) -> Datacenter:
-    def changed(store: DatastoreSpec) -> DatastoreSpec:
-        pool = store.pool and replace(store.pool, controllers=of_pool.get(store.name, ()))
-        return replace(store, pool=pool)
-
-    arrays = (replace(a, datastores=tuple(map(changed, a.datastores))) for a in datacenter.arrays)
-    return replace(datacenter, arrays=tuple(arrays))

@@ -23,6 +23,7 @@ from cluster.files.datacenter.expansion.platform_expansion import (
     guest_fault_response,
     with_platform,
 )
+from cluster.files.datacenter.expansion.pool_guests import with_guest_data
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
 from cluster.files.datacenter.schema.migration_schema import UNLIMITED
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
@@ -118,7 +119,7 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
     outdated = (*paired_manager(site), *(f"cluster {name} has " for name in clusters))
     notes = (note for note in site.notes if not note.startswith(outdated))
     changed = replace(changed, notes=(*notes, *fragile_quorums(changed), *paired_manager(changed)))
-    return with_separable_hosts(changed)
+    return with_separable_hosts(with_guest_data(changed))
 
 
 def _with_data_on(site: Datacenter, platform: str) -> tuple[PlannedVm, ...]:

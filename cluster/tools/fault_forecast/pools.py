@@ -135,9 +135,7 @@ def without_starts(datacenter: Datacenter, vms: Iterable[str]) -> Datacenter:
 def with_states(datacenter: Datacenter, states: Mapping[str, PoolState]) -> Datacenter:
     """Return ``datacenter`` with these states of all its datastores on hosts."""
     specs = {name: replace(pool, state=states[name]) for name, pool in datacenter.pools.items()}
-    return _with_stores(
-        datacenter, (replace(it, pool=specs[it.name]) for it in _on_hosts(datacenter))
-    )
+    return datacenter.with_pools(specs)
 
 
 def _on_hosts(datacenter: Datacenter) -> Iterator[DatastoreSpec]:

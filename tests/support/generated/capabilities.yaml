@@ -457,7 +457,7 @@ pool-catch-up:
   needs: [datastores, pools]
   file:
     storage: {pools: [{name: tank, used: 2GiB}]}
-    vms: [{name: "web-*", disk: {iops: 2000}}]
+    vms: [{name: "writer", cluster: main, vcpus: 1, memory: 1GiB, boot: 2s, disk: {iops: 2000}, volumes: [{size: 1GiB, datastore: tank}]}]
   faults: [{fault: full_datastore, target: tank, percent: 96}]
   orders: [[host reboot $host --migrate]]
 

@@ -133,9 +133,9 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
         # The data that is left after thick volumes and swap files is divided among the thin ones.
         datacenter = with_data_in_volumes(with_data_counted_once(datacenter), stated)
     if file.storage.pools:
-        from cluster.files.datacenter.expansion.pool_guests import with_pool_guests
+        from cluster.files.datacenter.expansion.pool_guests import with_controllers, with_guest_data
 
-        datacenter = with_pool_guests(datacenter, file.storage.pools)
+        datacenter = with_controllers(with_guest_data(datacenter), file.storage.pools)
     has_thick_volumes = not all(volume.thin for volume in first_volumes(datacenter))
     has_swap_files = any(cluster.memory_overcommit for cluster in datacenter.clusters)
     if not (stated or has_thick_volumes or has_swap_files):
