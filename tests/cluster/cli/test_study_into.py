@@ -274,3 +274,12 @@ def test_further_losses_that_leave_room(ask) -> None:
     found = ask(f"datacenter: new\nhosts:\n{racks}")
     assert "the VMs still fit after losing any 4 hosts at the same time or any rack" in found.out
     assert "still fit after" not in ask(platform(3)).out
+
+
+def test_a_target_without_storage_is_assumed_to_be_unlimited(tmp_path, fusion):
+    (new := tmp_path / "new.yaml").write_text(
+        'datacenter: new\nhosts: [{name: "n{}", count: 4, cores: 16, memory: 256GiB}]\n'
+    )
+    printed = fusion("study", "demo", "--into", str(new)).out
+    assert "an unlimited array is assumed" in printed
+    assert "PiB" not in printed

@@ -767,7 +767,7 @@ autostart-turns:
   share: 0.03
   not_with: [fault-tolerance, guest-faults, unprotected-vms, cold-autostarts]
   file:
-    clusters: [{name: main, autostart_gap: !one [3s, 20s]}]
+    clusters: [{name: main, autostart_gap: !one [3s, 45s]}]
     vms: [{name: "[wd]*", ha: false, autostart: true}]
   faults: [*power-cut]
 

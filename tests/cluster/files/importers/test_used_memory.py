@@ -88,9 +88,9 @@ def test_live_optics(tmp_path):
     ],
 )
 def test_command_and_file_name_the_assumptions(tmp_path, fusion, platform, settings, boot):
-    source, file = proxmox_export(tmp_path, [{"type": "lxc"}], ["online"]), tmp_path / "e.yaml"
+    source, file = proxmox_export(tmp_path, [{}], ["online"]), tmp_path / "e.yaml"
     printed = fusion("import", str(source), str(file), "--platform", platform, "--json").out
-    for words in (settings, "10 Gbit/s", "write rates", boot, "Proxmox restarts them"):
+    for words in (settings, "10 Gbit/s", "write rates", boot):
         assert words in printed
         assert words in file.read_text()
     assert not [key for key in load(str(file)).written_keys if "migration" in key]

@@ -59,6 +59,11 @@ FOR_SOME = {
     "storage.pools.rebuild_after": (pool(rebuild_after=LONG_S), "alarms of datastore.* == 0"),
     "clusters.restart_timeout": (cluster(restart_timeout=LONG_S), "given_up == 0"),
     "clusters.autostart_timeout": (cluster(autostart_timeout=LONG_S) | AUTOSTART, "given_up == 0"),
+    "clusters.autostart_gap": (
+        cluster(autostart_timeout=0, autostart_gap=LONG_S)
+        | {"vms": [DB | {"name": name, "ha": False, "autostart": True} for name in ("web", "db")]},
+        "given_up == 0",
+    ),
     "vms.autostart_delay": (
         cluster(autostart_timeout=0) | db_with(ha=False, autostart=True, autostart_delay=LONG_S),
         "given_up == 0",

@@ -172,7 +172,6 @@ file:
     qdevice: [main]
     autostart: [web-1]
     initial_host: [web-1]
-    containers: [web-1]
     mhz: {h1: 2000}
     memory_used: [main]
     host_memory: {h1: 1GiB}
