@@ -118,7 +118,7 @@ class ServiceQueue:
         waiting_share = erlang_c(self.channels, together)
         wait_s = mean_wait_s(self.channels, together, service_s)
         more_s = wait_s - mean_wait_s(self.channels, single, service_s)
-        more_s /= waiting_share
+        more_s = more_s / waiting_share if waiting_share else 0.0  # it can underflow
         self._background = Background(rate_hz, load, wait_s, waiting_share, more_s, until_s)
 
     def _most_load(self, service_s: float) -> float:
