@@ -5,6 +5,7 @@ import pytest
 from cluster import Datacenter
 from fusion.units import GIB, MIB
 from tests.support.availability.cold_starts import simulate
+from tests.support.commands.exports import export
 
 #: Time for the 8 GiB of ``db`` at 400 MiB/s.
 COPY_S = 20.48
@@ -183,3 +184,44 @@ def test_only_site_groups_of_the_file_are_complete_at_once():
         dc.sites.protect("later", "db2")
         assert dc.now - began_s == pytest.approx(8 * GIB * 8 / 1e9, abs=3)
         assert used_gib(there) == pytest.approx(16, abs=0.01)
+
+
+def replicated_beside_plain_disks():
+    zfs = {"name": "zfs", "hosts": ["h1", "h3"], "capacity": "100GiB", "replication": "1m"}
+    plain = {"name": "lvm", "hosts": "h2", "capacity": "100GiB"}
+    file = shared(volumes=[{"size": "16GiB", "datastore": "zfs.h1"}])
+    return file | {"hosts": [HOSTS[0] | {"count": 3}], "storage": {"local": [zfs, plain]}}
+
+
+@pytest.mark.parametrize("is_evacuated", [False, True])
+def test_a_migration_with_disks_prefers_a_replica(is_evacuated):
+    with Datacenter.simulate(replicated_beside_plain_disks()) as dc:
+        dc.run(5)
+        order = dc.hosts["h1"].enter_maintenance if is_evacuated else dc.vms["db"].migrate
+        assert lasted_s(dc, lambda: order(with_disks=True, wait=False)) < 5
+        assert str(dc.vms["db"].host) == "h3"
+
+
+@pytest.mark.parametrize("copy", COPIES)
+def test_a_copy_on_local_disks_fails_with_their_host(copy):
+    file = shared(volumes=[{"size": "16GiB", "datastore": "ssd.h1"}], start=False)
+    file["storage"] = {
+        "local": [{"name": "ssd", "hosts": "h1", "capacity": "1TiB", "used": "8GiB"}]
+    }
+    with Datacenter.simulate(file) as dc:
+        task = copy(dc)
+        dc.run(5)
+        with dc.fault("host_crash", "h1"):
+            dc.run(60)
+        dc.run(30)
+        assert (task.status, used_gib(dc)) == ("failed", 8)
+
+
+def test_an_export_has_what_loads_have_written(tmp_path):
+    with Datacenter.simulate(shared(disk=LOAD)) as dc:
+        dc.run(200, skip_quiet=True)
+        grown_gib = used_gib(dc)
+        export(dc, tmp_path / "now.json")
+    with Datacenter.simulate(tmp_path / "now.json") as dc:
+        assert used_gib(dc) == pytest.approx(grown_gib, abs=0.3)
+        assert grown_gib > 11
