@@ -81,6 +81,8 @@ def test_the_pool_blocks_without_its_controllers_even_if_the_vrm_is_down(kind):
             dc.run(20)
         assert gaps(dc)["on-h1"] > 15
         dc.run(3)
+        assert dc.run("1h", skip_quiet=True).skipped_s > 3000
+        assert "controllers are down" in str(dc.services["shop"].account())
         for number in "123":
             dc.vms[f"cvm-{number}"].reboot("force", wait=False)
         dc.run(BOOT_S + 15)
@@ -97,8 +99,9 @@ def test_a_reboot_between_two_renewals_is_noticed():
         assert not missing(dc)
 
 
-def test_a_rolling_patch_waits_for_each_controller_and_stalls_nothing():
-    with launched({"boot": 10, "shutdown": 8}) as dc:
+@pytest.mark.parametrize("pool", [{}, {"rebuild_after": "1s", "used": "1MiB"}])
+def test_a_rolling_patch_waits_for_each_controller_and_stalls_nothing(pool):
+    with launched({"boot": 10, "shutdown": 8}, **pool) as dc:
         dc.run(5)
         dc.hosts.roll_maintenance(["h2", "h3"])
         dc.run(5)

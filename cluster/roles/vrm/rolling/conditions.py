@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.admission_control import AdmissionControl
@@ -75,6 +75,14 @@ class RollConditions:
             elif any(each != host.name or not host.maintenance for each in status.missing):
                 heals = status.rebuild in (RebuildStep.RUNNING, RebuildStep.WAITING)
                 yield f"pool {name} is {status.living_condition} ({status.reason})", heals
+            elif late := self._rejoining(name, status.absent_monitors):
+                yield f"host {late[0]} hasn't rejoined pool {name}", False
+
+    def _rejoining(self, pool: str, absent: Collection[str]) -> list[str]:
+        """Return the ``absent`` hosts whose controllers work, which the pool has yet to notice."""
+        controllers = self.hosts.pools.watch.client.specs[pool].controllers
+        vms = {host: self.core.inventory.vm_named(vm) for host, vm in controllers if host in absent}
+        return [host for host, vm in vms.items() if vm is not None and vm.works]
 
     def work_under_way(self, host: Host) -> str:
         """Return work that ends by itself, and that has to end before ``host`` is taken."""
