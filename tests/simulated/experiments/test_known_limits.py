@@ -150,7 +150,7 @@ def test_a_survey_names_the_datastore_that_keeps_a_service_down(tmp_path):
     _, case = CASES[space.full_at_launch]
     (tmp_path / "dc.yaml").write_text(json.dumps(case.file))
     code, output = fusion("chaos", "survey", str(tmp_path / "dc.yaml"), "--quick", "--json")
-    assert (code, "app (datastore old full" in output) == (2, True)
+    assert (code, "without a failure: datastore old full" in output) == (2, True)
 
 
 def test_every_limit_has_a_case():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.tools.survey.analysis.harm import FIRST_S, TrialResult
 from fusion.errors import Refused
-from fusion.health.vm_fates.words import format_still_down
+from fusion.health.accounts.words import format_wait
 
 
 def check_answers(result: TrialResult) -> None:
@@ -19,9 +19,9 @@ def check_answers(result: TrialResult) -> None:
 
 
 def _why(result: TrialResult, need: str) -> str:
-    since_start = (it for it in result.fates if it.longest_s > result.observed_s - FIRST_S / 2)
-    if down := [fate for fate in since_start if fate.is_down]:
-        return format_still_down(down)
+    waits = (wait for own in result.waits.values() for wait in own)
+    if first := next((it for it in waits if it.from_s <= FIRST_S / 2 < it.to_s), None):
+        return format_wait(first)
     return (
         f"requests don't reach '{need}'; add clients with a port that its security groups allow "
         "or, if only other VMs may reach it, reference their traffic with 'over'"
