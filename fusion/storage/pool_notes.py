@@ -16,7 +16,7 @@ _MOST_NAMED = 5
 _MOST_DESCRIBED = 2
 
 _WITHOUT_DATA = (
-    "; thin volumes are treated as empty unless you specify the pool's data, such as used: 3TiB"
+    "; thin volumes take no space unless you specify the pool's data, such as used: 3TiB"
 )
 
 
@@ -44,7 +44,7 @@ def _summary(stores: Sequence[DatastoreSpec]) -> str:
     kinds = " or ".join(dict.fromkeys(pool.kind for pool in pools))
     text = f"{len(pools):,} pools: modelled on {kinds}"
     if without_data := sum(not store.other_bytes for store in stores):
-        text += f"; thin volumes are treated as empty in {without_data:,} of them"
+        text += f"; thin volumes take no space in {without_data:,} of them"
     if any(any(_assumed(pool)) for pool in pools):
         text += "; 'fusion validate' lists assumed values"
     return text

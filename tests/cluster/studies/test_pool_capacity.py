@@ -191,7 +191,7 @@ def test_new_thin_volumes_are_as_full_as_the_others(tmp_path: Path, used: str) -
     file = pooled(tmp_path, 5, {"disks": "2TiB", "used": used}, vms=vms)
     [room] = answers(file, [], [HEADROOM], 600.0).headroom or ()
     assert (room.now, room.after_a_failure) == ((3, 1) if used == "2TiB" else (4, 2))
-    assert ("treated as empty" in next(storage_notes(file.expand()))) == (used == "0GiB")
+    assert ("take no space" in next(storage_notes(file.expand()))) == (used == "0GiB")
 
 
 @pytest.mark.parametrize("volume", [{}, {"datastore": "ssd"}, {"datastore": "ssd.h2"}])

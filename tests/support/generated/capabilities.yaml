@@ -484,7 +484,7 @@ array-pairs:
 array-takeovers:
   share: 0.03
   needs: [array-pairs]
-  file: {storage: {arrays: [{name: san-1, takeover: !one [5s, 15s], rack: !one [r1, [r1, r2]]}]}}
+  file: {storage: {arrays: [{name: san-1, takeover: !one [15s, 45s], rack: !one [r1, [r1, r2]]}]}}
   faults: [{fault: array_node_crash, target: san-1-a}]
 
 array-racks:

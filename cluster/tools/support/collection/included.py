@@ -188,6 +188,7 @@ TEXTS = _words(
     shutdown_policy given_timers
     for_vm cause detail other_key subject
     condition living_condition missing rebuild rebuild_host racks monitors departure disks holders
+    controllers
     absent_monitors clusters summary remedies separate_hosts
     stale seed volumes not_modelled boot_needs given_up_for witness survivor
     copy_host oldest_vm pools_with_witness lacks_room obstacle

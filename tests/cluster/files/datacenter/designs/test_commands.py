@@ -165,7 +165,7 @@ def test_a_move_states_the_assumptions_of_its_result(files: Files, fusion, count
     source, target = files.write(ESTATE, name="old"), files.write(new, name="new")
     assumed = "\n".join(fusion("study", source, "--into", target, "--json").document["assumptions"])
     assert ("used memory counts" in assumed) is says_used
-    assert "treated as empty" not in assumed
+    assert "take no space" not in assumed
     assert "4 to 8 GiB of memory per OSD" in assumed
     assert "not modelled: how long the move takes" in assumed
     assert "not modelled: single-disk failures; storage traffic" in assumed
