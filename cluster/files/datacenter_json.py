@@ -257,7 +257,7 @@ def _reader_of_record(kind: Any) -> _Reader:
         if former and isinstance(value, dict):
             value = {key: item for key, item in value.items() if key not in former}
         if kind is Datacenter and isinstance(value, dict):
-            value = _without_container_remarks(value)
+            value = _with_marked_containers(value)
         facts = read_values(value)
         try:
             return kind(**facts)
@@ -267,12 +267,22 @@ def _reader_of_record(kind: Any) -> _Reader:
     return read
 
 
-def _without_container_remarks(tree: dict[str, Any]) -> dict[str, Any]:
-    """Drop a kind of unknown fact that versions up to 0.6 have. Those VMs still migrate live."""
-    if not isinstance(unknowns := tree.get("unknowns"), list):
-        return tree
-    kept = [it for it in unknowns if not (isinstance(it, dict) and it.get("kind") == "containers")]
-    return tree | {"unknowns": kept}
+def _with_marked_containers(tree: dict[str, Any]) -> dict[str, Any]:
+    """Mark the VMs that versions up to 0.6 name in an unknown fact of the kind ``containers``."""
+    match tree:
+        case {"unknowns": [*unknowns], "vms": [*vms]}:
+            old = [it for it in unknowns if isinstance(it, dict) and it.get("kind") == "containers"]
+            names = [it.get("name") for it in old]
+            kept = [it for it in unknowns if it not in old]
+            return tree | {"unknowns": kept, "vms": [_marked(vm, names) for vm in vms]}
+    return tree
+
+
+def _marked(vm: Any, containers: list[Any]) -> Any:
+    match vm:
+        case {"spec": {"name": name} as spec} if name in containers:
+            return vm | {"spec": spec | {"container": True}}
+    return vm
 
 
 def _reader_of_values(hints: Mapping[str, Any]) -> _Reader:

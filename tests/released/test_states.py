@@ -152,7 +152,10 @@ def test_a_state_of_a_design_keeps_its_keys() -> None:
     assumed = {(each.kind, each.name) for each in saved.unknowns}
     assert {("capacity", "shared"), ("measured_dom0", "h1")} <= assumed
 
+    assert [vm.spec.name for vm in saved.vms if vm.spec.container] == ["build"]
+
     with Datacenter.simulate(DESIGN) as dc:
+        assert [vm.name for vm in dc.vms if vm.container] == ["build"]
         dc.run(30)
         dc.hosts["h3"].reboot(shut_down=True)  # the shutdown policy brings its VM back
         dc.run("2m")

@@ -42,6 +42,7 @@ _OF_OWN_TIMERS = (
     WaitCause.ARRAY_BOOT,
     WaitCause.CONTROLLER_BOOT,
     WaitCause.START_DELAY,
+    WaitCause.START_TURN,
 )
 
 _ON_NEW_HOST = "add a host with a second VM that can take over"

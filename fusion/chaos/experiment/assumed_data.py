@@ -9,4 +9,8 @@ from fusion.storage.data_copies import ASSUMED_DATA
 def assumed_data(run: Run) -> str:
     """Return the assumption, if any copy has rested on it."""
     is_assumed = any(event.kind == ASSUMED_DATA for event in run.events)
-    return "volumes are half full (their datastore has no 'used')" if is_assumed else ""
+    return (
+        "copies are timed as if volumes were half full (their datastore has no 'used')"
+        if is_assumed
+        else ""
+    )

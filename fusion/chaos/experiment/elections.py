@@ -14,8 +14,8 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.settings.platforms import election_s
 
-#: Causes of failovers in which a host has left its cluster.
-_OF_LOST_HOSTS = ("dead", "isolated")
+#: Causes of failovers in which a host has left its cluster, if only for a reboot.
+_OF_LOST_HOSTS = ("dead", "isolated", "halted")
 
 #: Waits for HA's decision to restart a VM.
 _BEFORE_RESTART = (WaitCause.DETECTION, WaitCause.FENCING, WaitCause.ISOLATION_DELAY)

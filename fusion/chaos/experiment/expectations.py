@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from fusion.availability.guest_record.entries import DownCause
 from fusion.chaos.experiment.copy_ages import worse_phase
+from fusion.chaos.experiment.deciding import account_for
 from fusion.chaos.experiment.downtime_figure import whose_downtime, why_no_downtime
 from fusion.chaos.experiment.evidence import (
     Finding,
@@ -49,6 +49,7 @@ from fusion.chaos.experiment.service_outages import (
 from fusion.chaos.experiment.shortage_causes import why_ready_is_unproved
 from fusion.chaos.experiment.spec import Condition
 from fusion.chaos.experiment.unread_ledgers import unread_ledgers
+from fusion.health.accounts.causes import WaitCause
 
 PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIVE
 
@@ -98,8 +99,9 @@ def _judge_figure(condition: Condition, control: Run, run: Run) -> Finding:
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
         sentence += f", but {format_measured(beside, condition)} without faults."
         # That isn't a badly chosen limit if a full datastore freezes guests by itself.
-        causes = {step.cause for outage in control.guest_outages for step in outage.steps}
-        judgement = FAIL if DownCause.DATASTORE_FULL in causes else INCONCLUSIVE
+        account = account_for(Finding(condition, FAIL, sentence, beside), control)
+        causes = {phase.cause for phase in account.phases} if account else set()
+        judgement = FAIL if WaitCause.DATASTORE_FULL in causes else INCONCLUSIVE
         return Finding(condition, judgement, sentence, value, beside)
     return Finding(condition, FAIL, f"{sentence}.", value, beside)
 

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
-from fnmatch import fnmatchcase
 
+from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import PlannedFault, Selector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.racks import crashes_in
+from fusion.errors import NotFound
 from fusion.spec import Datacenter
 
 
@@ -31,14 +33,17 @@ def with_arrays_of_racks(
                 targets=Selector(names=(name,)),
                 is_power_cut=True,
             )
-            if not any(_stops(other, crash) for other in faults):
+            if not any(_covers(other, crash, datacenter) for other in faults):
                 yield crash
 
 
-def _stops(written: PlannedFault, crash: PlannedFault) -> bool:
-    """Return whether the file itself stops the target of ``crash`` when that would begin."""
-    (name,) = crash.targets.names
-    spec, names = written.kind.spec, written.targets.names
-    is_target = any(fnmatchcase(name, each) for each in names) or not names
-    is_active = written.at_s <= crash.at_s < written.at_s + written.lasts_s
-    return spec.stops_target and spec.targets == crash.kind.spec.targets and is_target and is_active
+def _covers(written: PlannedFault, crash: PlannedFault, datacenter: Datacenter) -> bool:
+    """Return whether the file itself crashes the target of ``crash`` for as long."""
+    ends_s = crash.at_s + crash.lasts_s
+    lasts = written.at_s <= crash.at_s and ends_s <= written.at_s + written.lasts_s
+    if written.kind is not crash.kind or not lasts:
+        return False
+    with suppress(NotFound):  # its own injection reports that
+        targets = candidates(written.targets, crash.kind.spec.targets, Parties.of(datacenter))
+        return crash.targets.names[0] in targets
+    return False

@@ -8,9 +8,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from fusion.chaos.experiment.deciding import counted_accounts
+from fusion.chaos.experiment.elections import election_in
 from fusion.chaos.experiment.evidence import Finding, Judgement, Run
 from fusion.chaos.experiment.figures import FIGURES
-from fusion.chaos.experiment.formatting import format_measured, format_seconds
+from fusion.chaos.experiment.formatting import format_measured, format_seconds, key_of
+from fusion.chaos.experiment.hypotheses import AT_END
 from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.experiment.limits.table import KNOWN_LIMITS
 from fusion.chaos.experiment.margins import Margin, margins_of
@@ -35,6 +38,9 @@ def on_real_platform(
 
 def with_election(finding: Finding, run: Run, site: Datacenter) -> Finding:
     """Judge an outage that waited for an HA restart as if the lost host had been the master."""
+    if host := _master_at_end(finding, run, site):
+        sentence = f"Held at the end, but not if {host} is the HA master."
+        return replace(finding, judgement=Judgement.FAIL, sentence=sentence)
     worst = _worst_election(finding, list(margins_of(finding, run, site)))
     if worst is None:
         return finding
@@ -53,6 +59,23 @@ def with_election(finding: Finding, run: Run, site: Datacenter) -> Finding:
         possible = f"not counting {format_seconds(worst.election.lost_s)} more downtime"
     sentence = finding.sentence.replace(" (expected", f", {possible} {if_master} (expected", 1)
     return replace(finding, judgement=judgement, sentence=sentence)
+
+
+def _master_at_end(finding: Finding, run: Run, site: Datacenter) -> str:
+    """Return the host whose loss as the master would still break a hypothesis on the end."""
+    of, condition = finding.of, finding.condition
+    if not isinstance(of, Hypothesis) or of.when not in AT_END:
+        return ""
+    values = ((sample.at_s, sample.values.get(key_of(condition))) for sample in run.samples)
+    broken_s = [at_s for at_s, value in values if value is not None and not condition.holds(value)]
+    if finding.judgement is not Judgement.PASS or not broken_s:
+        return ""
+    for account, _ in counted_accounts(finding, run):
+        last = account.outages()[-1]
+        election = election_in(last, run.recoveries, site.platform)
+        if last.phases[0].from_s <= broken_s[-1] and broken_s[-1] + election.lost_s > run.lasted_s:
+            return election.host
+    return ""
 
 
 def _worst_election(finding: Finding, margins: Sequence[Margin]) -> Margin | None:

@@ -69,6 +69,29 @@ def test_a_written_crash_of_the_array_takes_the_place_of_the_implied_one(tmp_pat
     assert evidence.verdict.judgement == "pass"
 
 
+def test_another_fault_of_the_array_does_not(tmp_path):
+    other = {"kind": "array_node_crash", "at": 5, "lasts": 30, "targets": {"rack": "b"}}
+    run = simulate(tmp_path, with_array(rack=["a", "b"], standby=True), [A_IS_DARK, other], 60).run
+    assert sorted(fault.targets for fault in run.faults) == [("a1", "a2"), ("nas-a",), ("nas-b",)]
+    hang = {"kind": "array_hang", "at": 4, "lasts": 3, "targets": "nas"}
+    evidence = simulate(tmp_path, with_array(rack="a"), [A_IS_DARK, hang], 60)
+    assert evidence.verdict.judgement != "pass"
+
+
+@pytest.mark.parametrize(
+    ("hosts", "keys", "targets"),
+    [
+        (TWO_RACKS, {}, ("a1", "a2", "nas")),
+        (TWO_RACKS, {"count": 2}, ("a1", "a2")),
+        (TWO_RACKS[:1], {}, ("a1", "a2")),
+    ],
+)
+def test_the_ends_of_a_cut_around_a_rack(tmp_path, hosts, keys, targets):
+    cut = A_IS_DARK | {"kind": "partition", "lasts": 2, "targets": {"rack": "a"} | keys}
+    (fault,) = simulate(tmp_path, with_array(hosts, "a1", rack="a"), [cut], 10).run.faults
+    assert fault.targets == targets
+
+
 def test_a_survey_finds_the_array_behind_a_rack(tmp_path):
     file = written(tmp_path, with_array(platform="none", rack="a"))
     assert surveyed_harm(file, "rack a loses power").stuck

@@ -48,6 +48,18 @@ def test_it_uses_up_a_tolerance(tmp_path, tolerance, judgement):
     assert judged(tmp_path, "vsphere", hypotheses=[up]).judgement == judgement
 
 
+@pytest.mark.parametrize(("duration", "judgement"), [(48, "fail"), (65, "pass")])
+def test_it_can_outlast_the_run(tmp_path, duration, judgement):
+    up = {"that": "service_up_share >= 100%", "when": "end"}
+    assert judged(tmp_path, "vsphere", duration=duration, hypotheses=[up]).judgement == judgement
+
+
+def test_a_master_that_is_back_early_was_lost_all_the_same(tmp_path):
+    fault = H1_DIES | {"lasts": 30}
+    verdict = judged(tmp_path, "proxmox", fault, 170, expectations=["downtime_s <= 160s"])
+    assert (verdict.judgement, verdict.findings[0].value < 160) == ("fail", True)
+
+
 @pytest.mark.parametrize(
     ("platform", "fault"),
     [

@@ -43,14 +43,15 @@ def fill(target, percent, **keys):
 NARROW = {"kind": "bandwidth", "at": 1, "lasts": 15, "targets": "h1", "bandwidth": "100Mbit/s"}
 USERS = [{"vms": "all", "every": "1s"}]
 WRITES = {"iops": 100, "rate": "200MiB/s", "reads": "0%"}
+CLONE = {"at": 5, "do": "vm clone app twin"}
 MOVE = {"at": 5, "move_volume": "app", "to": "new"}
 
 #: Each with the key or margin that its message names.
 CASES = {
     latencies.free_rebuild: (
-        "only a limit above",
+        "or more is safe",
         Case(
-            on_ceph(rebuild_after="30s"),
+            on_ceph(rebuild_after="30s", used="100GiB"),
             "latency_p95_s <= 50ms",
             600,
             {"condition": "latency_p95_s <= 200ms"},
@@ -78,7 +79,7 @@ CASES = {
         ),
     ),
     copies.moves_beside_disk_loads: (
-        "only a limit above",
+        "or more is safe",
         Case(
             on_arrays(disk=WRITES),
             "orders_s <= 45s",
@@ -118,6 +119,30 @@ def test_a_limit_that_could_reverse_a_pass_leaves_it_open(tmp_path, limit):
     assert (verdict.judgement, finding.condition.holds(finding.value)) == ("inconclusive", True)
     assert advice in verdict.why
     assert evidence_of(tmp_path, case._replace(**case.clear)).verdict.judgement == "pass"
+
+
+@pytest.mark.parametrize(
+    ("limit", "changes"),
+    [
+        (latencies.free_rebuild, {"faults": [{"kind": "disk_loss", "at": 5, "targets": "h4"}]}),
+        (
+            latencies.free_rebuild,
+            {"file": on_arrays() | {"clients": USERS}, "faults": [], "orders": [CLONE]},
+        ),
+        (
+            space.late_freeze,
+            {
+                "file": on_ceph(),
+                "faults": [fill("tank", 96, lasts=20)],
+                "condition": "downtime_s <= 22s",
+            },
+        ),
+    ],
+)
+def test_other_ways_to_meet_a_limit(tmp_path, limit, changes):
+    advice, case = CASES[limit]
+    verdict = evidence_of(tmp_path, case._replace(duration=90, **changes)).verdict
+    assert (verdict.judgement, advice in verdict.why) == ("inconclusive", True), verdict.why
 
 
 def test_a_limit_leaves_a_failure_as_it_is(tmp_path):

@@ -131,6 +131,9 @@ class DataCopying(ArrayCalls[ArrayVolumesStub]):
             call = partial(self._call, array, lambda stub: stub.CountData, request)
             reply: pb.CountDataReply = await self._attempt(call, attempts)
             found.update(zip(ids, reply.volumes, strict=True))
+        # Arrays of versions up to 0.6 stored no data for thick volumes.
+        for volume in (volume for volume, spec in volumes.items() if not spec.thin):
+            found[volume].data_bytes = max(found[volume].data_bytes, volumes[volume].data_bytes)
         return found
 
     async def data_bytes(self, volumes: Volumes, snapshot: int = 0) -> dict[VolumeId, int]:

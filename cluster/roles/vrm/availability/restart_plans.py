@@ -5,7 +5,7 @@ from __future__ import annotations
 from operator import is_
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
+from cluster.roles.vrm.inventory.records import AutostartTurns, Desired, Host, Vm, name_of
 from fusion.health.accounts.steps import Step
 from fusion.policy.availability.restart_plan import (
     RestartPlan,
@@ -27,17 +27,21 @@ def plan_of(core: Core, vm: Vm) -> RestartPlan:
 def _autostart_turns(core: Core) -> dict[Vm, Step]:
     """Return the turns on all hosts. VMs that have started count, so later ones keep theirs."""
     inventory = core.inventory
-    revision = inventory.revisions.total, inventory.revisions.desired
-    if inventory.last_turns[0] != revision:
-        by_host: dict[tuple[str, str], dict[Vm, RestartPlan]] = {}
-        for vm in inventory.vms.values():
-            place = vm.spec.cluster, name_of(vm.host) or vm.last_host
-            by_host.setdefault(place, {})[vm] = plan_after(core, vm, _stop_of(core, vm))
-        turns: dict[Vm, Step] = {}
-        for (cluster, host), plans in by_host.items():
-            turns.update(autostart_turns(plans, inventory.cluster(cluster), host))
-        inventory.last_turns = revision, turns
-    return inventory.last_turns[1]
+    vms, revisions = inventory.vms.values(), inventory.revisions
+    kept = inventory.last_turns
+    if kept.revision != (revisions.total, revisions.desired):
+        kept.revision = revisions.total, revisions.desired
+        places = [(name_of(vm.host) or vm.last_host, vm.awaits_host) for vm in vms]
+        inputs = revisions.named, revisions.desired, [*inventory.clusters.values()], places
+        if kept.inputs != inputs:  # most changes are only those of states
+            by_host: dict[tuple[str, str], dict[Vm, RestartPlan]] = {}
+            for vm, (host, _) in zip(vms, places, strict=True):
+                plan = plan_after(core, vm, _stop_of(core, vm))
+                by_host.setdefault((vm.spec.cluster, host), {})[vm] = plan
+            kept.inputs, kept.turns = inputs, {}
+            for (cluster, host), plans in by_host.items():
+                kept.turns.update(autostart_turns(plans, inventory.cluster(cluster), host))
+    return kept.turns
 
 
 def note_shutdown_with_host(core: Core, vm: Vm, stop: Stop) -> None:
@@ -97,3 +101,4 @@ def _stored_stop(core: Core, vm: Vm) -> Stop | None:
 def _store_stop(core: Core, vm: Vm, stop: Stop | None) -> None:
     if stop is not _stored_stop(core, vm):
         core.store.set_counter(f"stop of VM {vm.number}", stop or 0)
+        core.inventory.last_turns = AutostartTurns()

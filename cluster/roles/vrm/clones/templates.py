@@ -30,6 +30,9 @@ type Labels = tuple[tuple[str, str], ...]
 #: Kinds of tasks; ``mode`` has the image and the labels, once there is an image.
 CREATE, UPDATE, DELETE = "template.create", "template.update", "template.delete"
 
+#: Durable counter: 1 until the arrays have freed the space of templates in a snapshot.
+_FREEING = "freeing templates in snapshot {}"
+
 
 @dataclass(eq=False)
 class Templates:
@@ -52,6 +55,9 @@ class Templates:
         self._interruptions: dict[Task, Interruption] = {}
         for kind in (CREATE, UPDATE, DELETE):
             self.core.kinds.register(kind, self._resume, self._cancel)
+        for image in self.snapshot_log.all():
+            if self.core.store.counter(_FREEING.format(image.number)):
+                self.core.spawn(self._free_space(image))
 
     # Requests
 
@@ -187,6 +193,7 @@ class Templates:
         """End a use of ``image``. A snapshot that stays gives the space of templates back."""
         self.snapshots.release(image, user)
         if image.state is SnapshotState.READY:
+            self.core.store.set_counter(_FREEING.format(image.number), 1)
             self.core.spawn(self._free_space(image))
 
     async def _free_space(self, image: VmSnapshot) -> None:
@@ -201,6 +208,7 @@ class Templates:
                     await self.copying.set_data(volume, spec.array, 0, image.number)
                     break
                 await self.core.clock.sleep(self.core.interval_s)
+        self.core.store.set_counter(_FREEING.format(image.number), 0)
 
     def _finish(self, task: Task, image: VmSnapshot, labels: Labels) -> None:
         """Give a template its image, within a transaction."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 
 from cluster.roles.vrm.inventory.assignments import VmAssignments
 from cluster.roles.vrm.inventory.catalog import VmCatalog
@@ -13,7 +14,7 @@ from cluster.roles.vrm.inventory.epochs import VmEpochs
 from cluster.roles.vrm.inventory.hooks import Hooks
 from cluster.roles.vrm.inventory.host_states import HostStates
 from cluster.roles.vrm.inventory.own_vms import OwnVms
-from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.inventory.records import AutostartTurns, Host, Vm
 from cluster.roles.vrm.inventory.revisions import Revisions
 from cluster.roles.vrm.inventory.suspensions import Suspensions
 from cluster.roles.vrm.inventory.tables import InventoryTables
@@ -24,7 +25,6 @@ from cluster.rpc import convert
 from fusion.base.key_index import KeyIndex
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
-from fusion.health.accounts.steps import Step
 from fusion.hosts.changes import HostChange, changes_of, with_changes
 from fusion.spec import (
     ClusterSpec,
@@ -62,8 +62,7 @@ class Inventory:
         self.disk_use = DiskUse()
         self.definitions = VmDefinitions(tables.store)
         self.revisions = Revisions()
-        #: The revisions and the result of the last ``autostart_turns`` for all hosts.
-        self.last_turns: tuple[tuple[int, ...], dict[Vm, Step]] = (), {}
+        self.last_turns = AutostartTurns()
         self.hooks = Hooks()
         self.host_states = HostStates(tables, self.revisions, self.host_figures)
         self.epochs = VmEpochs(tables, self.revisions, self.vm_figures)
@@ -116,6 +115,10 @@ class Inventory:
         for host in inventory.hosts:
             inventory.host_states.restore(host)
         vms = tables.read_vms(inventory._recorded)
+        # Versions up to 0.6 noted containers only in the datacenter file.
+        containers = {(it.group, it.spec.name) for it in datacenter.vms if it.spec.container}
+        for vm in (vm for vm in vms if (vm.group, vm.spec.name) in containers):
+            vm.spec = replace(vm.spec, container=True)
         inventory.catalog.add(vms)
         inventory.assignments.restore(vms)
         inventory.own_vms.add(vms)

@@ -11,7 +11,7 @@ from cluster.rpc.v1.pools_pb2 import PoolStatus
 from fusion.base.names import some_of
 from fusion.hosts.states import HostState
 from fusion.storage.pool_spec import Condition, PoolKind, PoolSpec
-from fusion.storage.replication import RebuildStep
+from fusion.storage.replication import REBUILDING, RebuildStep
 from fusion.units import format_count
 
 _BEFORE_REGISTRATION = HostState.POWERED_OFF, HostState.BOOTING
@@ -108,9 +108,8 @@ class PoolAlarms:
         was_promised = before is not None and before[1] in _PROMISING
         is_news = was_promised or status.rebuild in (*_PROMISING, RebuildStep.NO_SPACE)
         if now != before and status.rebuild and is_news:
-            self._emit(
-                Severity.INFO, "datastore.rebuild", name, f"is {status.condition}: {status.reason}"
-            )
+            kind = REBUILDING if status.rebuild == RebuildStep.RUNNING else "datastore.rebuild"
+            self._emit(Severity.INFO, kind, name, f"is {status.condition}: {status.reason}")
 
     def _emit(self, severity: Severity, kind: str, name: str, text: str) -> None:
         self._core.events.emit(severity, kind, f"datastore {name} {text}", about=name)

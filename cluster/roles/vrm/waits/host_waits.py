@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cache
 
 from cluster.roles.vrm.availability.pending_losses import overdue_before_s, restarts_from_copy
+from cluster.roles.vrm.availability.restart_plans import is_shut_down_with_host
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
@@ -142,7 +143,8 @@ class HostWaits:
             is_down = False
         if not is_down:
             return None
-        return Wait(vm.name, WaitCause.HOST_DOWN, _own_host(vm), since_s, detail=_why_no_other(vm))
+        why = _why_no_other(vm, is_shut_down=is_shut_down_with_host(self._core, vm))
+        return Wait(vm.name, WaitCause.HOST_DOWN, _own_host(vm), since_s, detail=why)
 
     def _survey_named(self, *names: str) -> Candidates:
         return self._survey([*filter(None, map(self._core.inventory.known_host, names))])
@@ -190,11 +192,13 @@ def _for_boot(vm: str, boot: Boot) -> Wait:
     return Wait(vm, WaitCause.HOST_BOOT, boot.host.name, boot.from_s, due_s=boot.due_s)
 
 
-def _why_no_other(vm: Vm) -> str:
+def _why_no_other(vm: Vm, *, is_shut_down: bool) -> str:
     if vm.spec.belongs_to_host:
         return "the VM belongs to it"
     if vm.spec.pinned_to:
         return "the VM is pinned to it"
+    if vm.awaits_host or is_shut_down:
+        return "the VM is waiting for it to come back"
     if vm.disk_copies:
         return "no host with a copy is up"
     return "it has the VM's disks" if vm.spec.local_host else "no other host is responding"

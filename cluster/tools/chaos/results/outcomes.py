@@ -21,13 +21,14 @@ from fusion.chaos.experiment.evidence import (
 from fusion.chaos.experiment.formatting import FigureKey
 from fusion.policy.availability.overfilled_hosts import OVERFILLED
 from fusion.storage.data_copies import ANY_COPYING, ASSUMED_DATA
+from fusion.storage.replication import REBUILDING
 
 MOVED = "moved"
 
 #: Limit of the events in the evidence. Those of severity info are dropped first, except
 #: for the kinds that answers rest on.
 MOST_EVENTS = 2_000
-_ALWAYS_KEPT = (OVERFILLED, ASSUMED_DATA, *ANY_COPYING)
+_ALWAYS_KEPT = (OVERFILLED, ASSUMED_DATA, REBUILDING, *ANY_COPYING)
 
 _SEVERITIES = {
     vrm_pb2.SEVERITY_INFO: "info",

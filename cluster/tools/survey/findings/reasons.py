@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from cluster.tools.remedies.sorts import Reason, Sort, reason_of
 from cluster.tools.remedies.spreading import Spread, has_spare_vm
-from cluster.tools.survey.analysis.failures import NETWORK, Failure, Part
+from cluster.tools.survey.analysis.failures import NETWORK, Failure, Part, with_arrays
 from cluster.tools.survey.analysis.harm import TrialResult, ended_s
 from cluster.tools.survey.analysis.impact import ImpactModel
 from cluster.tools.survey.analysis.side_effects import lost_voters
@@ -102,10 +102,9 @@ class Reasons:
             if harm.needs_only_reboot and phase.cause is not WaitCause.MISSED_NEEDS:
                 reason = replace(reason, remedy="set disk_timeout longer than the wait for storage")
             elif harm.can_time_out:
-                timeout = (
-                    "a reboot is also needed if the repair takes over "
-                    f"{format_span(harm.times_out_s)}"
-                )
+                timeout = "a reboot is also needed"
+                if harm.times_out_s:
+                    timeout += f" if the repair takes over {format_span(harm.times_out_s)}"
                 reason = replace(reason, text=_joined(reason.text, f"{timeout} (vms.disk_timeout)"))
         else:
             reason = self._until_return(result, group, phase)
@@ -173,7 +172,8 @@ class Reasons:
     def _has_no_management(self, result: TrialResult) -> bool:
         """Return whether the VRM is in VMs, none of which runs before the repair."""
         last = {each.vm: each for each in result.recoveries}
-        arrays = [each for _, each in result.case.failures if each.part.role == "array"]
+        failures = with_arrays(each for _, each in result.case.failures)
+        arrays = [each for each in failures if each.part.role == "array"]
         own = [vm for vm in self._manager.vms if vm in self._placement]
         return bool(own) and all(
             (vm in last and ended_s(last[vm]) >= result.case.repair_s)
@@ -225,7 +225,7 @@ class Reasons:
 
     def _by_cause(self, result: TrialResult, wait: Wait) -> Reason:
         failures = [failure for _, failure in result.case.failures]
-        reason = reason_of(wait, [failure.kind for failure in failures], self._datacenter)
+        reason = reason_of(wait, [each.kind for each in with_arrays(failures)], self._datacenter)
         return replace(reason, lost=frozenset(lost_voters(self._datacenter, failures)))
 
     def _of_cluster(self, result: TrialResult, spec: VmSpec) -> Reason | None:

@@ -11,10 +11,10 @@ from fusion.chaos.experiment.evidence import OperatorRequest
 from fusion.chaos.experiment.limits.latencies import beside_busy_disks
 from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.experiment.line_loads import RPO
-from fusion.health.accounts.words import format_span
 from fusion.hosts.states import HostState
 from fusion.spec import VmSpec
-from fusion.storage.data_copies import COPYING, move_bytes_s
+from fusion.storage.data_copies import ANY_COPYING, move_bytes_s
+from fusion.units import format_duration
 
 #: Waits of Proxmox VE before each further attempt of a failed copy. The last one repeats.
 RETRIES_S = (300.0, 600.0, 900.0, 1800.0)
@@ -26,11 +26,11 @@ _WITHOUT_COPIES = {state.value for state in HostState} - {HostState.NORMAL, Host
 
 
 def moves_beside_disk_loads(question: Question) -> Iterator[str]:
-    """Yield a clause if a move and disk loads would have slowed each other down."""
-    orders = [order for order in question.run.orders if order.command.name in _MOVING]
-    if not (orders and any(event.kind == COPYING for event in question.run.events)):
+    """Yield a clause if a copy and disk loads would have slowed each other down."""
+    if not any(event.kind in ANY_COPYING for event in question.run.events):
         return
-    yield from beside_busy_disks(question, "moving a volume")
+    yield from beside_busy_disks(question, "copying volumes")
+    orders = [order for order in question.run.orders if order.command.name in _MOVING]
     moved = [spec for order in orders for spec in _vms_of(order, question)]
     writers = {spec.name: _written_bytes_s(spec) for spec in moved if _written_bytes_s(spec)}
     left_share = 1.0 - sum(writers.values()) / move_bytes_s(question.site)
@@ -38,7 +38,7 @@ def moves_beside_disk_loads(question: Question) -> Iterator[str]:
     if question.limits_orders and writers and not question.condition.holds(real_s):
         advice = "they exceed storage.move_rate"
         if math.isfinite(real_s):
-            advice = f"only a limit above {format_span(real_s)} is safe"
+            advice = f"only a limit of {format_duration(math.ceil(real_s))} or more is safe"
         yield f"writes by {some_of([*writers])} would prolong a real move; {advice}"
 
 
@@ -55,7 +55,7 @@ def early_retry_of_copies(question: Question) -> Iterator[str]:
             if is_waiting and worst_s > question.condition.bound:
                 yield (
                     "Proxmox VE retries a failed copy after 5 to 30 minutes; only a limit of at "
-                    f"least {format_span(worst_s)} is safe"
+                    f"least {format_duration(math.ceil(worst_s))} is safe"
                 )
                 return
 

@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 
 from fusion.base.names import some_of
-from fusion.base.periods import joined
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.figures import LATENCY
 from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.experiment.shortage_causes import starved_without_delay
-from fusion.health.accounts.words import format_span
-from fusion.hosts.states import HostState
+from fusion.chaos.experiment.spec import Hypothesis
+from fusion.storage.replication import REBUILDING
+from fusion.units import format_duration
 
 #: Assumed delay of a request, at most, while a rebuild or a copy keeps its disks busy.
 BUSY_DISKS_S = 0.1
 
-_OFF = (HostState.POWERED_OFF, HostState.BOOTING, HostState.FAULTY)
+#: Share of the requests that a 95th percentile ignores.
+_SLOWEST_SHARE = 0.05
 
 
 def free_cpu(question: Question) -> Iterator[str]:
@@ -29,24 +31,24 @@ def free_cpu(question: Question) -> Iterator[str]:
 
 
 def free_rebuild(question: Question) -> Iterator[str]:
-    for name, pool in question.site.shared_pools.items():
-        if name in question.datastores and any(
-            _longest_absence_s(host, question.run) > pool.rebuild_after_s for host in pool.hosts
-        ):
-            yield from beside_busy_disks(question, f"rebuilding pool {name}")
+    pools = sorted(question.datastores.intersection(question.site.shared_pools))
+    of, run = question.finding.of, question.run
+    tolerated_s = of.tolerance_s if isinstance(of, Hypothesis) else _SLOWEST_SHARE * run.lasted_s
+    if pools and _rebuilding_s(run) > tolerated_s:
+        yield from beside_busy_disks(question, f"rebuilding pool {some_of(pools)}")
+
+
+def _rebuilding_s(run: Run) -> float:
+    ends_s = [event.at_s for event in run.events if event.kind == "datastore.healthy"]
+    return sum(
+        min((it for it in ends_s if it >= began_s), default=run.lasted_s) - began_s
+        for began_s in (event.at_s for event in run.events if event.kind == REBUILDING)
+    )
 
 
 def beside_busy_disks(question: Question, work: str) -> Iterator[str]:
     """Yield a clause if a limit on latency leaves no room for the delay that ``work`` causes."""
     worst_s = (question.finding.value or 0.0) + BUSY_DISKS_S
     if question.limits_latency and not question.condition.holds(worst_s):
-        yield (
-            f"{work} doesn't slow guests down here; only a limit above {format_span(worst_s)} "
-            "is safe"
-        )
-
-
-def _longest_absence_s(host: str, run: Run) -> float:
-    spans = (span for span in run.states if span.entity == host and span.state in _OFF)
-    periods = joined((span.from_s, span.to_s) for span in spans)
-    return max((to_s - from_s for from_s, to_s in periods), default=0.0)
+        safe = format_duration(math.ceil(100 * worst_s) / 100)
+        yield f"{work} doesn't slow guests down here; only a limit of {safe} or more is safe"

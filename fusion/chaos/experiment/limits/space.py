@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Collection, Iterable, Iterator
 
 from fusion.chaos.experiment.limits.question import Question
@@ -32,8 +33,15 @@ def late_freeze(question: Question) -> Iterator[str]:
     """Yield a clause if a fill could have cost more before the hosts' next renewals showed it."""
     fills = (it for it in question.run.faults if spec_of(it.kind).mode is FailureMode.NO_SPACE)
     planned = {fault.name: fault.parameters for fault in question.faults}
-    complete = (it for it in fills if planned.get(it.name, DatastoreFill()) == DatastoreFill())
-    is_filled = any(_with_thin_volumes(question.specs).intersection(it.targets) for it in complete)
+    full_shares = dict.fromkeys(_with_thin_volumes(question.specs), 1.0)
+    pools = (it for it in question.site.pools.items() if it[0] in question.datastores)
+    full_shares |= {name: pool.full_share for name, pool in pools if pool.full_share}
+    is_filled = any(
+        isinstance(fill := planned.get(fault.name, DatastoreFill()), DatastoreFill)
+        and fill.percent / 100 >= full_shares.get(datastore, math.inf)
+        for fault in fills
+        for datastore in fault.targets
+    )
     renewal_s = question.site.renewal_s
     if is_filled and question.limits_outage_length and question.could_fail_after(renewal_s):
         yield (

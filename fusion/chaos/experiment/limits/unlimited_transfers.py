@@ -14,7 +14,7 @@ from fusion.chaos.experiment.line_loads import load_behind
 from fusion.chaos.faults.parameters import BandwidthLimit, LinkImpairment
 from fusion.chaos.splits.lanes import STORAGE
 from fusion.spec import VmSpec
-from fusion.storage.data_copies import COPYING, move_bytes_s
+from fusion.storage.data_copies import ANY_COPYING, move_bytes_s
 from fusion.units import format_percent, format_rate
 
 #: Payload of a TCP segment on Ethernet.
@@ -79,9 +79,9 @@ def migrations_over_poor_links(question: Question) -> Iterator[str]:
 
 
 def moves_over_poor_links(question: Question) -> Iterator[str]:
-    """Yield a clause on each fault that would have slowed down the move of a volume."""
+    """Yield a clause on each fault that would have slowed down the copy of a volume."""
     run = question.run
-    began_s = [event.at_s for event in run.events if event.kind == COPYING]
+    began_s = [event.at_s for event in run.events if event.kind in ANY_COPYING]
     if not (began_s and question.limits_orders):
         return
     ended_s = max(order.ended_s or run.lasted_s for order in run.orders)
