@@ -9,8 +9,4 @@ from fusion.storage.data_copies import ASSUMED_DATA
 def assumed_data(run: Run) -> str:
     """Return the assumption, if any copy has rested on it."""
     is_assumed = any(event.kind == ASSUMED_DATA for event in run.events)
-    return (
-        "copies are timed as if volumes were half full (their datastore has no 'used')"
-        if is_assumed
-        else ""
-    )
+    return "volumes are timed as half full (their datastore has no 'used')" if is_assumed else ""

@@ -141,7 +141,7 @@ def test_a_limit_that_could_reverse_a_pass_leaves_it_open(tmp_path, limit):
 )
 def test_other_ways_to_meet_a_limit(tmp_path, limit, changes):
     advice, case = CASES[limit]
-    verdict = evidence_of(tmp_path, case._replace(duration=90, **changes)).verdict
+    verdict = evidence_of(tmp_path, case._replace(**changes)).verdict
     assert (verdict.judgement, advice in verdict.why) == ("inconclusive", True), verdict.why
 
 

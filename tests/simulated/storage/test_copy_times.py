@@ -50,6 +50,17 @@ def lasted_s(dc, order):
     return dc.now - began_s
 
 
+def test_a_deleted_template_frees_its_space_also_after_a_vrm_restart():
+    with Datacenter.simulate(shared(start=False)) as dc:
+        dc.templates.create("gold", dc.vms["db"].snapshot("clean"))
+        with dc.fault("array_crash", "san"):
+            dc.templates["gold"].delete()
+            with dc.fault("vrm_crash", "vrm"):
+                dc.run(2)
+        dc.run(60)
+        assert used_gib(dc) == pytest.approx(8, abs=0.01)
+
+
 COPIES = [clone, copy_volume, create_template, template_of_snapshot]
 
 

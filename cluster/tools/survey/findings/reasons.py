@@ -102,9 +102,8 @@ class Reasons:
             if harm.needs_only_reboot and phase.cause is not WaitCause.MISSED_NEEDS:
                 reason = replace(reason, remedy="set disk_timeout longer than the wait for storage")
             elif harm.can_time_out:
-                timeout = "a reboot is also needed"
-                if harm.times_out_s:
-                    timeout += f" if the repair takes over {format_span(harm.times_out_s)}"
+                if_slow = f" if the repair takes over {format_span(harm.times_out_s)}"
+                timeout = f"a reboot is also needed{if_slow if harm.times_out_s else ''}"
                 reason = replace(reason, text=_joined(reason.text, f"{timeout} (vms.disk_timeout)"))
         else:
             reason = self._until_return(result, group, phase)
