@@ -66,7 +66,11 @@ class Bench:
             clock = SimulatedClock(virtual_loop())
             renewals = LeaseRenewals(
                 surroundings=Mock(
-                    lease_s=LEASE_S, renewal_s=INTERVAL_S, arrays=["san"], quorums=()
+                    lease_s=LEASE_S,
+                    renewal_s=INTERVAL_S,
+                    arrays=["san"],
+                    quorums=(),
+                    controllers={},
                 ),
                 arrays={"san": Mock(Renew=self._renew)},
                 host_group=self,

@@ -137,16 +137,19 @@ def _may_rest(vm: str, plan: Plan) -> bool:
     )
 
 
+def _lacks_controller(alarm: Row, truth: Truth) -> bool:
+    pool = truth.world.datacenter.pools.get(alarm["object"])
+    return bool(pool) and any(vm not in truth.now.working for _, vm in pool.controllers)
+
+
 def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
     name, datacenter = alarm["name"], truth.world.datacenter
     if name in ("vm.start", "vm.unprotected") and lacks_memory(alarm["message"], plan):
         return True
     if name in _OF_STOPPED_VMS:
         return alarm["vm"] not in truth.now.working
-    if name in ("datastore.degraded", "datastore.blocked"):
-        pool = datacenter.pools.get(alarm["object"])
-        if pool and any(vm not in truth.now.working for _, vm in pool.controllers):
-            return True
+    if name in ("datastore.degraded", "datastore.blocked") and _lacks_controller(alarm, truth):
+        return True
     if name.startswith("service."):
         groups = groups_of(alarm["object"], datacenter.services)
         lacks_vms = any(not truth.now.reachable.issuperset(group.vms) for group in groups)
