@@ -113,12 +113,12 @@ def test_nextcloud_gives_up_before_its_nas_has_booted(tmp_path: Path) -> None:
 
     nextcloud = account_of(run, "nextcloud")
     assert not nextcloud.is_open
-    assert causes_in(nextcloud) == "host-boot guest-boot boot-needs missed-needs"
+    assert causes_in(nextcloud) == "host-boot start-turn guest-boot boot-needs missed-needs"
     (given_up,) = (phase for phase in nextcloud.phases if phase.cause is WaitCause.MISSED_NEEDS)
     assert given_up.to_s == pytest.approx(reboot["at"], abs=2)
     jellyfin = account_of(run, "jellyfin")
     assert not jellyfin.is_open
-    assert causes_in(jellyfin) == "host-boot guest-boot boot-needs"
+    assert causes_in(jellyfin) == "host-boot start-turn guest-boot boot-needs"
     assert here("a Proxmox node reboots with Nextcloud and its NAS VM") == (
         f"Nextcloud needs a reboot; another guest is back after {jellyfin.lost_s:.0f} s"
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterable, Iterator
 
+from fusion.chaos.experiment.deciding import account_for
 from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.faults.kinds import FailureMode, spec_of
 from fusion.chaos.faults.parameters import DatastoreFill
@@ -36,14 +37,18 @@ def late_freeze(question: Question) -> Iterator[str]:
     full_shares = dict.fromkeys(_with_thin_volumes(question.specs), 1.0)
     pools = (it for it in question.site.pools.items() if it[0] in question.datastores)
     full_shares |= {name: pool.full_share for name, pool in pools if pool.full_share}
-    is_filled = any(
-        isinstance(fill := planned.get(fault.name, DatastoreFill()), DatastoreFill)
-        and fill.percent / 100 >= full_shares.get(datastore, math.inf)
+    fills_s = [
+        fault.ended_s - fault.began_s
         for fault in fills
-        for datastore in fault.targets
-    )
+        if isinstance(fill := planned.get(fault.name, DatastoreFill()), DatastoreFill)
+        if any(fill.percent / 100 >= full_shares.get(it, math.inf) for it in fault.targets)
+    ]
+    if not (fills_s and question.limits_outage_length):
+        return
     renewal_s = question.site.renewal_s
-    if is_filled and question.limits_outage_length and question.could_fail_after(renewal_s):
+    # A longer fill that has caused no outage would cause none if it were noticed sooner.
+    counts = min(fills_s) <= renewal_s or account_for(question.finding, question.run) is not None
+    if counts and question.could_fail_after(renewal_s):
         yield (
             f"VMs freeze up to {format_span(renewal_s)} after their datastore is full, and real "
             "ones at once; allow that margin, or lower storage.renewal"

@@ -54,8 +54,8 @@ def zfs(tmp_path: Path) -> Estate:
     [
         (["host:h2"], [], {"type"}),
         (["host:h3"], [], set()),
-        (["rack:any"], [], {"type", "rack"}),
-        (["rack:r*+datastore:nas"], [], {"type", "rack"}),
+        (["rack:any"], [], {"type", "rack", "array"}),
+        (["rack:r*+datastore:nas"], [], {"type", "rack", "array"}),
         (["array:any"], [], {"type", "array"}),
         (["datastore:tank"], [], set()),
         ([], ["fewest-hosts"], {"type"}),
