@@ -79,7 +79,7 @@ def test_a_lost_copy_protects_nothing_and_is_sent_anew():
             assert (dc.sites.groups["shop"].state, dc.sites.groups["shop"].age_s) == ("late", None)
             with pytest.raises(FusionError, match="lost"):
                 dc.sites.groups["shop"].fail_back(force=True)
-        dc.run(30)
+        dc.run("6m")  # for 33 GiB at 1 Gbit/s
         assert dc.sites.groups["shop"].state == "protected"
         dc.sites.groups["shop"].fail_back()
         assert losses(dc)["on-h1"] == 0

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cluster.tools.survey.analysis.harm import FIRST_S, TrialResult
 from fusion.errors import Refused
+from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.words import format_wait
 
 
@@ -20,7 +21,8 @@ def check_answers(result: TrialResult) -> None:
 
 def _why(result: TrialResult, need: str) -> str:
     waits = (wait for own in result.waits.values() for wait in own)
-    if first := next((it for it in waits if it.from_s <= FIRST_S / 2 < it.to_s), None):
+    full = (wait for wait in waits if wait.cause is WaitCause.DATASTORE_FULL)
+    if first := next((it for it in full if it.from_s <= FIRST_S / 2), None):
         return format_wait(first)
     return (
         f"requests don't reach '{need}'; add clients with a port that its security groups allow "

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -97,7 +98,8 @@ def test_the_rest_keeps_its_space(tmp_path: Path, used: object, other_gib: int) 
 def test_a_shared_pool_keeps_its_hosts(tmp_path: Path) -> None:
     source = rvtools(tmp_path, TWO_CLUSTERS, [{"Type": "DSWARE"}], [{}, {"Host": "h3"}])
     file = imported(source, "c")
-    assert load(file).pools == load(imported(source)).pools
+    part, whole = (load(each).pools["tank"] for each in (file, imported(source)))
+    assert replace(part, write_rate=whole.write_rate) == whole  # the part has fewer writers
     assert [vm.spec.name for vm in load(file).vms] == ["vm1"]
     assert Unknown(UnknownKind.CLUSTER_VMS, "d") in study(file).basis.unknowns
 

@@ -82,7 +82,7 @@ EXCUSED = {
     "it only lengthens an outage, which shows from its beginning": (
         *("hosts.boot", "vms.boot", "vms.program", "vrm.takeover", "guest_clusters.takeover"),
         *("services.needs.takeover", "services.wants.takeover", "storage.arrays.boot"),
-        *("storage.arrays.takeover", "clusters.autostart_gap"),
+        "storage.arrays.takeover",
     ),
     "it is part of an order, and the horizon begins at the order's end": (
         *("clusters.migration", "vms.shutdown"),
