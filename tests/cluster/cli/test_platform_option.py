@@ -48,8 +48,8 @@ def test_defaults_are_no_exception(platform):
 @pytest.mark.parametrize(
     ("keys", "words"),
     [
-        ({}, "a new master); hosts boot in 2m (assumed), and guests boot in 1m (assumed)"),
-        ({"storage": {"lease": "125s"}}, "a new master); hosts"),
+        ({}, "the HA master is lost); hosts boot in 2m (assumed), and guests boot in 1m (assumed)"),
+        ({"storage": {"lease": "125s"}}, "the HA master is lost); hosts"),
         ({"storage": {"lease": "90s"}}, "except for storage.lease;"),
         ({"clusters": [{"name": "c", "quorum": False}]}, "except for quorum;"),
         ({"vrm": {"needed_for_ha": True}}, "except for vrm.needed_for_ha;"),
