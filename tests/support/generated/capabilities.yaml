@@ -448,9 +448,9 @@ pool-controllers:
   needs: [datastores, pools]
   file:
     storage: {pools: [{name: tank, controllers: "ctl-*"}]}
-    vms: [{name: "ctl-{}", cluster: main, count: 3, vcpus: 1, memory: 1GiB, boot: !one [2s, 12s], shutdown: 2s, initial_host: [h1, h2, h3], belongs_to_host: true, volumes: !one [[{size: 1GiB}], [{size: 1GiB, datastore: tank}]]}]
+    vms: [{name: "ctl-{}", cluster: main, count: 3, vcpus: 1, memory: 1GiB, boot: !one [2s, 12s], shutdown: 2s, initial_host: [h1, h2, h3], belongs_to_host: true, on_guest_fault: restart, volumes: !one [[{size: 1GiB}], [{size: 1GiB, datastore: tank}]]}]
   faults: [{fault: guest_crash, target: !one [ctl-1, ctl-2]}, {fault: guest_hang, target: ctl-3, lasts: [3, 12, 40]}]
-  orders: [[vm reboot ctl-1], [vm stop ctl-2, vm start ctl-2]]
+  orders: [[vm reboot ctl-1], [vm reboot ctl-2]]
 
 pool-catch-up:
   share: 0.04

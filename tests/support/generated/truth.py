@@ -256,7 +256,7 @@ def _guests_of(scene: Scene) -> Guests:
             host_of[name] = view.hosts.names[host]
             if number in waiting:
                 unserved.add(name)
-            if (host, number) in faulty:
+            if (host, number) in faulty or _is_stopped_container(agent, host_of[name], number):
                 continue
             working.add(name)
             is_admitted = not agent.switches.enabled or agent.switches.admits(number, SERVICE_PORT)
@@ -270,6 +270,12 @@ def _guests_of(scene: Scene) -> Guests:
         if links.is_cut(host_of[one], host_of[other])
     ]
     return Guests(*map(frozenset, (running, working, reachable, elsewhere, unserved, separated)))
+
+
+def _is_stopped_container(agent, host: str, number: int) -> bool:
+    """A container is in the state migrating from the beginning of its shutdown."""
+    spec = agent._host_group.spec_of(host, number)
+    return bool(spec and spec.container and agent._host_group.down_cause(host, number))
 
 
 def _first_site(scene: Scene) -> SimulatedWorld:
