@@ -92,6 +92,7 @@ def _equal_site(first: Datacenter, name: str) -> Datacenter:
         for it in vms_gone.arrays
     )
     first = replace(first, arrays=tuple(arrays))
+    first = first.with_pools({key: replace(it, controllers=()) for key, it in first.pools.items()})
     manager = replace(first.manager, vms=())
     first = replace(without_guest_clusters(first), programs=None, manager=manager)
     return replace(

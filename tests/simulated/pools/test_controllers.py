@@ -124,3 +124,11 @@ def test_a_stopped_controller_stays_missing_in_forecasts_and_saved_states(tmp_pa
         dc.vms["cvm-3"].start()  # from the pool that it has blocked
         dc.run(15)
         assert (dc.services["shop"].state, missing(dc)) == ("up", ["h2"])
+
+
+def test_a_second_site_without_vms_needs_no_controllers():
+    sites = {"second_site": {"name": "far"}, "site_groups": [{"name": "shop", "vms": "on-h1"}]}
+    with launched((), sites) as dc:
+        dc.run(30)
+        dc.sites.groups["shop"].fail_over()
+        assert dc.sites.groups["shop"].served_by == "far"
