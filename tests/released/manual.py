@@ -1,4 +1,4 @@
-"""Which names the manual shows. Only these are promised, and so only these are pinned."""
+"""Names that the manual shows. Only these are promised, and so only these are pinned."""
 
 from __future__ import annotations
 

@@ -49,7 +49,7 @@ class Group(Entry):
     of: Names | None = None
     """The VMs that `at_least` refers to."""
     takeover: DurationOrZero | None = None
-    """How long users keep sending requests to a failed VM before another VM takes over. A
+    """Time for which users keep sending requests to a failed VM before another VM takes over. A
     `primary` made up of guest cluster members defaults to that cluster's takeover. Default:
     `0s`."""
     over: str = ""

@@ -25,6 +25,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1.volumes_pb2_grpc import ArrayVolumesStub
+from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.network import Network
 from cluster.runtime.quiet import SkipConditions
 from fusion.base.volume_id import VolumeId
@@ -45,9 +46,6 @@ from fusion.units import format_duration, format_size
 
 #: Attempts to reach an array that does not answer.
 ATTEMPTS = 10
-
-#: Time that is left of a copy only by the rounding of instants.
-_ROUNDING_S = 1e-6
 
 type Volumes = Mapping[VolumeId, VolumeSpec]
 
@@ -212,7 +210,7 @@ class DataCopying(ArrayCalls[ArrayVolumesStub]):
             if job.task is not None:
                 core.tasks.set_wait_reason(job.task, why and f"waiting: {why}")
                 core.tasks.raise_progress(job.task, done * job.last_share)
-            if max(map(self._model.ends_s, copies)) - clock.now() <= _ROUNDING_S:
+            if max(map(self._model.ends_s, copies)) - clock.now() <= ROUNDING_S:
                 return
             ends_s = self._next_end_s(copies)
             await clock.sleep(max(min(ends_s, asked_s + self._check_s) - clock.now(), 0.0))
@@ -220,7 +218,7 @@ class DataCopying(ArrayCalls[ArrayVolumesStub]):
     def _next_end_s(self, copies: Iterable[DataCopy]) -> float:
         """Return when the first of ``copies`` ends, which changes the rates of others."""
         ends_s = (self._model.ends_s(it) for it in copies if it.left_bytes >= 1)
-        return min(ends_s, default=self._core.clock.now() + _ROUNDING_S)
+        return min(ends_s, default=self._core.clock.now() + ROUNDING_S)
 
     async def why_stalled(self, job: CopyJob) -> str:
         """Return why no data can flow now; else empty. Raises ``Refused`` if none ever will."""

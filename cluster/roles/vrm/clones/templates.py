@@ -208,7 +208,7 @@ class Templates:
                     await self.copying.set_data(volume, spec.array, 0, image.number)
                     break
                 await self.core.clock.sleep(self.core.interval_s)
-        self.core.store.set_counter(_FREEING.format(image.number), 0)
+        self.core.store.delete_counter(_FREEING.format(image.number))
 
     def _finish(self, task: Task, image: VmSnapshot, labels: Labels) -> None:
         """Give a template its image, within a transaction."""
