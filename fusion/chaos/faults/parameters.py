@@ -130,9 +130,16 @@ class BandwidthLimit(LinkFault):
 #: Instants of turns are sums, which can be this much too early.
 _TURN_ROUNDING_S = 1e-6
 
+#: Cycles in which flapping drifts one way, and the most that each of them adds.
+_SWEEP, _LONGEST_STEP_S = 20, 0.1
+
 
 class Turns:
-    """Periods of ``down_s`` and ``up_s``, in turns."""
+    """Periods of ``down_s`` and ``up_s``, in turns.
+
+    The first ``_SWEEP`` periods of ``up_s`` are a little longer, and the next ones as much shorter.
+    Otherwise a periodic sender could meet each cycle at the same phase, and never see it down.
+    """
 
     __slots__ = ()
 
@@ -141,14 +148,23 @@ class Turns:
 
     def is_down(self, after_s: float) -> bool:
         """Return whether a period of ``down_s`` lasts ``after_s`` the fault began."""
-        return (after_s + _TURN_ROUNDING_S) % (self.down_s + self.up_s) < self.down_s
+        after_s += _TURN_ROUNDING_S
+        return after_s - self._begins_s(self._cycle_at(after_s)) < self.down_s
 
     def turns_s(self, after_s: float = 0.0) -> Iterator[float]:
         """Yield the turns later than ``after_s``. Times count from the beginning of the fault."""
-        cycle_s = self.down_s + self.up_s
-        for cycles in count(int(after_s // cycle_s)):
-            turns_s = (cycles * cycle_s + self.down_s, (cycles + 1) * cycle_s)
+        for cycle in count(self._cycle_at(after_s)):
+            turns_s = (self._begins_s(cycle) + self.down_s, self._begins_s(cycle + 1))
             yield from (turn_s for turn_s in turns_s if turn_s > after_s)
+
+    def _cycle_at(self, after_s: float) -> int:
+        cycle = int(after_s // (self.down_s + self.up_s))
+        return cycle if self._begins_s(cycle) <= after_s else cycle - 1
+
+    def _begins_s(self, cycle: int) -> float:
+        cycle_s = self.down_s + self.up_s
+        step_s = min(cycle_s / _SWEEP, self.up_s / 4, _LONGEST_STEP_S)
+        return cycle * cycle_s + step_s * abs((cycle + _SWEEP) % (2 * _SWEEP) - _SWEEP)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

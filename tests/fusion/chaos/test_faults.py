@@ -458,13 +458,23 @@ def test_what_is_not_drawn_is_written_and_read_too(
 
 @pytest.mark.parametrize(
     ("after_s", "down", "turns_in_s"),
-    [(0.0, True, 2.0), (1.5, True, 0.5), (2.0, False, 3.0), (4.0, False, 1.0), (11.0, True, 1.0)],
+    [(0.0, True, 2.0), (1.5, True, 0.5), (2.0, False, 3.1), (4.0, False, 1.1), (11.0, True, 1.2)],
 )
 def test_what_flaps_is_cut_and_whole_in_turns(
     after_s: float, down: bool, turns_in_s: float
 ) -> None:
     flap = LinkFlapping(peers=(), down_s=2.0, up_s=3.0)
-    assert (flap.is_down(after_s), next(flap.turns_s(after_s)) - after_s) == (down, turns_in_s)
+    assert flap.is_down(after_s) == down
+    assert next(flap.turns_s(after_s)) - after_s == pytest.approx(turns_in_s)
+
+
+@pytest.mark.parametrize(("down_s", "up_s"), [(0.5, 0.5), (0.2, 0.8), (1.0, 1.0)])
+@pytest.mark.parametrize("phase_s", [0.01, 0.33, 0.77])
+def test_a_sender_with_the_period_of_a_flapping_link_sees_its_share(down_s, up_s, phase_s):
+    flap, cycle_s = LinkFlapping(peers=(), down_s=down_s, up_s=up_s), down_s + up_s
+    seen = [flap.is_down(phase_s + turn * cycle_s) for turn in range(1, 41)]
+    assert sum(seen) / len(seen) == pytest.approx(down_s / cycle_s, abs=0.03)
+    assert next(flap.turns_s(40 * cycle_s - 0.01)) == pytest.approx(40 * cycle_s)
 
 
 GOOD = {"kind": "host_hang", "at_s": 1, "lasts_s": 2.5, "targets": ["cna-01"]}

@@ -12,7 +12,6 @@ from cluster.roles.agent.fault_tolerance.pauses import GuestPauses
 from cluster.roles.agent.fault_tolerance.request import ProtectionRequest
 from cluster.roles.agent.fault_tolerance.stream import CheckpointStream
 from cluster.roles.agent.fault_tolerance.volumes import open_volumes
-from cluster.roles.agent.host.schedule import IntervalSchedule
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.framing import Receive
 from cluster.roles.agent.migration.handover import (
@@ -38,6 +37,7 @@ from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.overhead import PRESENT
 from fusion.availability.fault_tolerance.primary import EpochChange, Phase, PrimaryStateMachine
 from fusion.availability.fault_tolerance.silence import CHECKS_PER_TIMEOUT, Silence
+from fusion.base.cycles import rest_of_cycle_s
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
 from fusion.migration.precopy import SendRound
@@ -270,19 +270,16 @@ class Primary:
 
     async def _keep(self, stream: CheckpointStream) -> None:
         """Take a checkpoint at the end of each interval in which output waits for one."""
-        times = IntervalSchedule(self._clock.now(), self.request.settings.interval_s)
+        interval_s, seed = self.request.settings.interval_s, self.request.copying.seed
         while True:
             idle_s = self._clock.now()
             while not (self._gate.awaited or self._switches or self._has_new_fault()):
                 await self._gate.wanted.wait()
             idle_s = self._clock.now() - idle_s
-            if times.due_s <= self._clock.now():
-                times.advance(self._clock.now())
-            rest_s, expected_s = times.due_s - self._clock.now(), self._pauses.expected.interval_s
-            extended = expected_s > times.interval_s
-            if idle_s and extended:  # the last one would still be under way
-                rest_s = expected_s - idle_s % expected_s
-            await self._clock.sleep(rest_s)
+            expected_s = self._pauses.expected.interval_s
+            extended = expected_s > interval_s
+            cycle_s = expected_s if idle_s else interval_s  # the last one may still be under way
+            await self._clock.sleep(rest_of_cycle_s(calendar_s(self._clock), cycle_s, seed))
             repeats = idle_s > (0.0 if extended else expected_s)
             await self._checkpoint(stream, expected_s if repeats else math.inf)
             if self._switches:
