@@ -12,7 +12,7 @@ from cluster.files.datacenter.designs.trees import Tree, entries, names_of, put
 from cluster.files.datacenter.expansion import guest_cluster_expansion
 from cluster.files.datacenter.expansion.service_expansion import patterns
 from cluster.files.datacenter.schema.network_values import words
-from cluster.files.datacenter.schema.service_schema import Group
+from cluster.files.datacenter.schema.service_schema import Group, as_group
 from cluster.files.datacenter.schema.values import listed
 
 _NO_VMS = "too few of their VMs carry over"
@@ -139,7 +139,7 @@ class Dependents:
         """Rewrite the groups of a service; return False if it needs VMs that are missing."""
         for key in ("needs", "wants"):
             kept = []
-            for group in entries(entry, key):
+            for group in map(as_group, listed(entry.get(key) or [])):
                 lost = self._service_group(group, f"services.{key}")
                 if lost is None:
                     kept.append(group)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Any
 
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Limits
@@ -62,14 +62,23 @@ class Group(Entry):
         return [kind for kind in (*KINDS, "at_least") if getattr(self, kind) is not None]
 
 
+def as_group(value: Any) -> Any:
+    """Return a plain name or pattern as the group in which all of its VMs must respond."""
+    return {"all": value} if isinstance(value, str | int) else value
+
+
+Groups = Annotated[list[Annotated[Group, Before(as_group, Reference)]], Before(listed)]
+
+
 class Service(Entry):
     """A service, with the VMs that it needs, and those that it only wants."""
 
     name: NameInAnyScript
     """Service name, in any writing system."""
-    needs: Annotated[list[Group], Before(listed), Limits(1)]
-    """Required groups of VMs: the service is down without them."""
-    wants: Annotated[list[Group], Before(listed)] = []
+    needs: Annotated[Groups, Limits(1)]
+    """Required groups of VMs: the service is down without them. A plain name or pattern is short
+    for `{all: NAME}`."""
+    wants: Groups = []
     """Optional groups of VMs: the service is only degraded without them."""
     objective: Proportion = USUAL_OBJECTIVE
     """Availability objective (SLO): the share of time that the service should be up."""

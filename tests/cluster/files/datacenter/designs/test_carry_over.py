@@ -37,6 +37,14 @@ def test_vms_services_and_clients_carry_over(files: Files) -> None:
     assert [expected_mhz(vm.spec) for vm in new.vms] == [expected_mhz(vm.spec) for vm in old.vms]
 
 
+def test_plain_names_are_groups_that_need_all_their_vms(files: Files) -> None:
+    plain = ESTATE | {"services": [{"name": "shop", "needs": ["db", "web-*"], "wants": "web-1"}]}
+    needs = [{"all": "db"}, {"all": "web-*"}]
+    full = ESTATE | {"services": [{"name": "shop", "needs": needs, "wants": [{"all": "web-1"}]}]}
+    assert files.load(plain).services == files.load(full).services
+    assert files.load(plain, DESIGN).services == files.load(full).services
+
+
 def test_ties_to_old_hosts_are_dropped_and_listed(files: Files) -> None:
     new = files.load(ESTATE, DESIGN)
     assert not any(vm.initial_host or vm.spec.pinned_to or vm.spec.numa.nodes for vm in new.vms)
