@@ -24,7 +24,7 @@ from cluster.tools.remedies.edits import Edit, Weakness
 from cluster.tools.remedies.shortfalls import Shortfall
 from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.remedies.written_file import WrittenDatacenter
-from fusion.chaos.experiment.figures import LATENCY, READY_SHARE
+from fusion.chaos.experiment.figures import LATENCY, LONGEST_OVERLOAD, READY_SHARE
 from fusion.chaos.faults.parameters import PLANES
 from fusion.chaos.faults.shared_planes import bonds_of, hosts_cut_off
 from fusion.chaos.faults.uplinks import physical_switches_of
@@ -161,7 +161,9 @@ OF_FAILED_PARTS = (
 #: Edits for an experiment's conditions that can fail without any outage, such as a latency limit.
 #: The key is the measurement (figure) that the condition limits.
 EDITS_BY_FIGURE: Mapping[str, Callable[[Shortfall, WrittenDatacenter], Iterator[Edit]]] = {
-    **dict.fromkeys((READY_SHARE, "cpu_used_share", LATENCY), load_edits.add_processors),
+    **dict.fromkeys(
+        (READY_SHARE, LONGEST_OVERLOAD, "cpu_used_share", LATENCY), load_edits.add_processors
+    ),
     "orders_s": order_edits.remove_obstacles,
     **dict.fromkeys(("copy_age_s", "rpo_s", "site_rto_s"), site_edits.speed_up_line),
 }

@@ -46,7 +46,7 @@ from fusion.chaos.experiment.service_outages import (
     explain_rare_requests,
     missable_s,
 )
-from fusion.chaos.experiment.shortage_causes import why_ready_is_unproved
+from fusion.chaos.experiment.shortage_causes import why_load_is_unproved
 from fusion.chaos.experiment.spec import Condition
 from fusion.chaos.experiment.unread_ledgers import unread_ledgers
 from fusion.health.accounts.causes import WaitCause
@@ -96,7 +96,7 @@ def _judge_figure(condition: Condition, control: Run, run: Run) -> Finding:
             return Finding(condition, INCONCLUSIVE, sentence, value, beside)
         sentence += without_pauses(condition, run) + without_errors(condition, run)
         return Finding(condition, PASS, f"{sentence}.", value, beside)
-    if beside is not None and not condition.comparison.holds(beside, condition.bound):
+    if beside is not None and not (condition.holds(beside) or condition.misses_reaction(beside)):
         sentence += f", but {format_measured(beside, condition)} without faults."
         # That isn't a badly chosen limit if a full datastore freezes guests by itself.
         account = account_for(Finding(condition, FAIL, sentence, beside), control)
@@ -142,7 +142,7 @@ def _why_unproved(condition: Condition, run: Run, value: float) -> str:
         return why
     if not run.epilogue_s and (why := open_requests(condition, run, value)):
         return why
-    return why_no_run_latency(condition, run) or why_ready_is_unproved(condition, run, value)
+    return why_no_run_latency(condition, run) or why_load_is_unproved(condition, run, value)
 
 
 def _without_value(condition: Condition, run: Run, beside: float | None) -> Finding:

@@ -71,6 +71,11 @@ class Figure:
         """Whether it is a share that outages lower."""
         return self.unit == "share" and self.downtime is not None and self.name != ERROR_BUDGET_USED
 
+    @property
+    def is_health(self) -> bool:
+        """Whether failures lower it. They raise all others, such as times and reactions."""
+        return self.is_availability or self.name in ("hosts_normal", "vms_running", "vrm_up")
+
 
 #: End of the meaning of a figure that several services have. It is left out for a single one.
 OF_WORST_SERVICE = ", for the worst service"
@@ -83,6 +88,9 @@ LATENCY = "latency_p95_s"
 
 #: The only figure of CPU load that takes a pattern of VMs.
 READY_SHARE = "ready_share"
+
+#: The only figure of CPU load that is a time.
+LONGEST_OVERLOAD = "longest_overload_s"
 
 #: Figure of checks.
 EXIT_CODE = "exit_code"
@@ -437,6 +445,13 @@ FIGURES: dict[str, Figure] = {
             "share",
             "CPU ready: share of the VMs' CPU demand that had to wait",
             by=FigureScope.VM,
+            approximation=Approximation.LOADS,
+        ),
+        Figure(
+            LONGEST_OVERLOAD,
+            FigureKind.OUTCOME,
+            "s",
+            "the longest time a host stayed overloaded",
             approximation=Approximation.LOADS,
         ),
         Figure("moves", FigureKind.OUTCOME, "moves", "migrations by load balancing (DRS)"),

@@ -268,7 +268,7 @@ def judge_hypothesis(
         scope = without_errors(condition, run) if is_over_time else ""
         return finding(PASS, f"Held{scope}{passing if found.lasted_s else ''}.")
     failure = explain_failure(condition, found.from_s, found.lasted_s, found.value)
-    if beside.failed:
+    if beside.failed and not condition.misses_reaction(beside.value):
         note = note_on_line(condition, control)
         return finding(INCONCLUSIVE, f"{failure}, but it also fails without faults{note}.")
     return finding(FAIL, f"{failure}.")

@@ -10,7 +10,7 @@ from itertools import chain
 from fusion.availability.services.clients import own_clients
 from fusion.chaos.experiment.downtime_figure import is_of_vms, matching_vms
 from fusion.chaos.experiment.evidence import RUNNING, UNDER_WAY, ClientResult, Run, TrafficResult
-from fusion.chaos.experiment.figures import DOWNTIME
+from fusion.chaos.experiment.figures import DOWNTIME, LONGEST_OVERLOAD
 from fusion.chaos.experiment.order_times import least_duration_s
 from fusion.chaos.experiment.service_figures import OF_OUTAGES, matching
 from fusion.chaos.experiment.spec import Condition
@@ -63,6 +63,12 @@ def _lasting_outages(condition: Condition, run: Run) -> Iterator[LastingOutage]:
             found = _gaps(run, [each for each in run.traffic if fnmatchcase(each.sender, pattern)])
         case "orders_s":
             found = _orders(run, lasts_s)
+        case figure if figure == LONGEST_OVERLOAD:
+            found = (
+                LastingOutage(each.host_overload_s, f"host {each.worst.name} was still overloaded")
+                for each in run.shortages
+                if each.host_overload_s and each.to_s >= lasts_s
+            )
         case _ if is_of_vms(condition, run.services):
             found = _vms(run, pattern)
         case figure if figure in OF_OUTAGES:

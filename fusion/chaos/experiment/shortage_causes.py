@@ -17,7 +17,7 @@ from fusion.chaos.experiment.evidence import (
     Run,
     TrafficResult,
 )
-from fusion.chaos.experiment.figures import LATENCY, READY_SHARE
+from fusion.chaos.experiment.figures import LATENCY, LONGEST_OVERLOAD, READY_SHARE
 from fusion.chaos.experiment.formatting import format_period, format_seconds
 from fusion.chaos.experiment.hypotheses import failing_period
 from fusion.chaos.experiment.missing_requests import parties_of
@@ -30,7 +30,7 @@ from fusion.units import format_mhz, format_percent
 OF_HOST_LOADS = frozenset({"cpu_used_share", "cpu_deviation", "cpu_distance"})
 
 #: Figures that a shortage can explain.
-OF_SHORTAGES = OF_HOST_LOADS | {LATENCY, READY_SHARE}
+OF_SHORTAGES = OF_HOST_LOADS | {LATENCY, LONGEST_OVERLOAD, READY_SHARE}
 
 #: Number of shortages that an answer describes. It only names the others.
 _MOST_DESCRIBED = 2
@@ -89,6 +89,8 @@ def _weight(shortage: Shortage, condition: Condition, run: Run) -> float:
     worst = shortage.worst
     if condition.figure in OF_HOST_LOADS:
         return worst.demand / worst.capacity if worst.resource is Resource.HOST_CPU else 0.0
+    if condition.figure == LONGEST_OVERLOAD:
+        return 0.0 if condition.holds(shortage.host_overload_s) else shortage.host_overload_s
     if condition.figure == READY_SHARE:
         totals = shortage.unmet_total.items() if worst.resource.is_cpu else ()
         return sum(unmet for vm, unmet in totals if fnmatchcase(vm, condition.pattern or "*"))
@@ -171,14 +173,21 @@ def starved_without_delay(condition: Condition, run: Run) -> list[str]:
     return sorted(asked & starved)
 
 
-def why_ready_is_unproved(condition: Condition, run: Run, value: float) -> str:
-    """Return a clause if CPU ready could have broken ``condition`` while no VRM reported loads."""
+def why_load_is_unproved(condition: Condition, run: Run, value: float) -> str:
+    """Return a clause if loads could have broken ``condition`` while no VRM reported them."""
     # After a failover, the VRM of the other site reports the loads.
-    if condition.figure != READY_SHARE or run.site_takeovers or not run.lasted_s:
+    is_of_loads = condition.figure in (READY_SHARE, LONGEST_OVERLOAD)
+    if not is_of_loads or run.site_takeovers or not run.lasted_s:
         return ""
     unmeasured = (pair for pair in pairwise(run.samples) if "hosts_on" not in pair[0].values)
     unmeasured_s = sum(after.at_s - sample.at_s for sample, after in unmeasured)
     share = unmeasured_s / run.lasted_s
-    if condition.holds(value * (1.0 - share) + share):
+    at_worst = value * (1.0 - share) + share
+    if condition.figure == LONGEST_OVERLOAD:  # a gap may join two overloads
+        periods_s = defaultdict[str, float](float)
+        for shortage in run.shortages:
+            periods_s[shortage.worst.name] += shortage.host_overload_s
+        at_worst = max(periods_s.values(), default=0.0) + unmeasured_s
+    if not unmeasured_s or condition.holds(at_worst):
         return ""
     return f"the VRM reported no loads for {format_seconds(unmeasured_s)}"

@@ -67,6 +67,12 @@ class Shortage:
     #: Unmet demand times its seconds, for each VM that used the resource in this period.
     unmet_total: dict[str, float]
 
+    @property
+    def host_overload_s(self) -> float:
+        """Its length if a host could not serve the CPU demand of its VMs; else 0."""
+        is_of_host = self.worst.resource is Resource.HOST_CPU and self.worst.is_overload
+        return self.to_s - self.from_s if is_of_host else 0.0
+
 
 class _OpenShortage:
     """A shortage that the next measurement may continue."""

@@ -16,6 +16,7 @@ from fusion.chaos.experiment.figures import (
     ERROR_BUDGET_USED,
     FIGURES,
     LATENCY,
+    LONGEST_OVERLOAD,
     READY_SHARE,
     Approximation,
     FigureScope,
@@ -142,10 +143,13 @@ class ShortcutErrors:
     def _error_of_loads(self, about: Condition) -> float:
         if self.has_sampled_loads:
             return math.inf
-        if about.figure != READY_SHARE or not self.run.outcomes.get(key_of(about)):
+        is_of_shortage = about.figure in (READY_SHARE, LONGEST_OVERLOAD)
+        if not is_of_shortage or not self.run.outcomes.get(key_of(about)):
             return 0.0
         # A VM may join or leave a busy host a heartbeat sooner or later, at worst during a peak.
         shift_s = _ENDS * self.datacenter.heartbeat_interval_s
+        if about.figure == LONGEST_OVERLOAD:
+            return shift_s
         return shift_s / max(self._time_at_peak_load_s(), shift_s)
 
     def _time_at_peak_load_s(self) -> float:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from fnmatch import fnmatchcase
 
+from fusion.chaos.experiment.figures import FIGURES
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import Parameters
 
@@ -60,6 +61,16 @@ class Condition:
 
     def holds(self, value: float) -> bool:
         return self.comparison.holds(value, self.bound)
+
+    def misses_reaction(self, value: float | None) -> bool:
+        """Return whether ``value`` breaks it by showing too little of what faults cause.
+
+        A run without faults is expected to do that, as with ``moves >= 1``.
+        """
+        if value is None or self.holds(value):
+            return False
+        is_too_low = self.comparison.wants_more or value < self.bound
+        return is_too_low != FIGURES[self.figure].is_health
 
     def __str__(self) -> str:
         of = f" of {self.pattern}" if self.pattern else ""

@@ -140,7 +140,11 @@ def _overriding_verdict(
         return (INCONCLUSIVE, doubt) if doubt else None
     judgements = {finding.judgement for finding in findings}
     if FAIL in judgements:
-        return None
+        # Nothing can react to a fault or an operation that had no effect.
+        failures = (it for it in findings if it.judgement is FAIL)
+        lacks_only_reactions = all(it.condition.misses_reaction(it.value) for it in failures)
+        doubt = _why_without_effect(experiment, run) if lacks_only_reactions else ""
+        return (INCONCLUSIVE, doubt) if doubt else None
     doubt = _reason_for_doubt(experiment, run)
     if not doubt and INCONCLUSIVE not in judgements:
         doubt = _open_close_call(experiment, control, run)

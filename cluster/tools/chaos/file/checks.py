@@ -7,6 +7,7 @@ from fnmatch import fnmatchcase
 
 from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.runtime.clock import ROUNDING_S
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.conditions import FOR_SERVICES
 from cluster.tools.chaos.file.contradictions import check_contradictions
@@ -163,8 +164,6 @@ def _check_times(experiment: Experiment, mistakes: Mistakes) -> None:
     ) / experiment.sample_every_s > MOST_SAMPLES:
         least = format_duration(exact_s / MOST_SAMPLES)
         mistakes.add("look", f"too many samples for this duration; must be at least {least}")
-    if not (experiment.faults or experiment.random_faults or experiment.orders):
-        mistakes.add("faults", "missing; add faults, orders, or random_faults: true")
 
 
 def _check_fault(
@@ -220,11 +219,11 @@ def _check_time(fault: PlannedFault, place: str, duration_s: float, mistakes: Mi
             mistakes.add(f"{place}.lasts", without_duration(fault.kind))
     elif not fault.lasts_s:
         mistakes.add(f"{place}.lasts", f"must be greater than 0; for example, 30s, or {TO_THE_END}")
-    elif fault.at_s + fault.lasts_s >= duration_s and not fault.to_the_end:
+    elif fault.at_s + fault.lasts_s > duration_s + ROUNDING_S:
         ends = format_duration(fault.at_s + fault.lasts_s)
         mistakes.add(
             f"{place}.lasts",
-            f"the fault would be healed at {ends}, when the experiment is over; shorten it, "
+            f"the fault would be healed at {ends}, after the experiment ends; shorten it, "
             f"extend the duration, or {TO_THE_END}",
         )
 

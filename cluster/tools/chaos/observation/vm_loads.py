@@ -10,7 +10,7 @@ import numpy as np
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.parties import at_site
 from cluster.tools.chaos.observation.measurements import matching_rows
-from fusion.chaos.experiment.figures import LATENCY, READY_SHARE
+from fusion.chaos.experiment.figures import LATENCY, LONGEST_OVERLOAD, READY_SHARE
 from fusion.chaos.experiment.formatting import FigureKey
 from fusion.chaos.experiment.missing_requests import OF_LATENCY
 from fusion.chaos.experiment.pressures import CpuLoads, DiskLoads, cpu_pressures, disk_pressures
@@ -67,7 +67,9 @@ class VmLoads:
         self.log.record(at_s, pressures)
 
     def outcomes(self) -> Iterator[tuple[str, float]]:
-        """Yield the CPU ready of each pattern whose VMs had any demand."""
+        """Yield the longest overload, and the CPU ready of each pattern with any demand."""
+        overloads_s = (each.host_overload_s for each in self.log.shortages())
+        yield LONGEST_OVERLOAD, max(overloads_s, default=0.0)
         totals = self._total_mhz_s.tolist()
         for pattern, (demand, unmet) in zip(self._patterns, totals, strict=True):
             if demand:

@@ -233,8 +233,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             "faults[0].targets.count: 9 requested, but only 8 match; must be at most 8",
         ),
         (
-            {"faults": [a_fault(lasts="55s")]},
-            "faults[0].lasts: the fault would be healed at 1m, when",
+            {"faults": [a_fault(lasts="56s")]},
+            "faults[0].lasts: the fault would be healed at 1m1s, after",
         ),
         ({"faults": [a_fault(lasts="0s")]}, "faults[0].lasts: must be greater than 0"),
         (
@@ -410,7 +410,6 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             )
             for kind in ("power_off", "node_loss", "host_crash")
         ),
-        ({"faults": []}, "faults: missing; add faults, orders, or random_faults: true"),
         (
             {"hypotheses": [{"that": "vms_runing >= 1"}]},
             "hypotheses[0].that: vms_runing is not a known measurement; did you mean vms_running?",

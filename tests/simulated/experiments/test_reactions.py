@@ -1,0 +1,69 @@
+"""Questions about DRS and about normal operation."""
+
+import pytest
+
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.report.answer import answer_of
+from cluster.tools.chaos.simulated.simulated_experiment import carry_out
+from tests.support.experiments.lab_experiments import (
+    CLIENT,
+    DB,
+    db_with,
+    fault,
+    simulate,
+    write_experiment,
+)
+
+BURST = fault("load_burst", 2, "rds-*", lasts=38, percent=90)
+
+
+def hot_spot(automation):
+    return {
+        "clusters": [{"name": "c", "drs": {"automation": automation, "interval": "15s"}}],
+        "vms": [DB | {"name": "rds-{}", "count": 2, "vcpus": 4, "memory": "1GiB"}],
+    }
+
+
+def judgements(evidence):
+    return [finding.judgement for finding in evidence.verdict.findings]
+
+
+def test_a_missing_reaction_fails_although_the_control_lacks_it_too(tmp_path):
+    keys = {
+        "hypotheses": [{"that": "migrations_running >= 1", "when": "on-chaos", "tolerance": 20}],
+        "expectations": ["moves >= 1", "moves == 1", "failovers > 0", "longest_overload_s <= 30s"],
+    }
+    evidence = carry_out(load(write_experiment(tmp_path, hot_spot("manual"), [BURST], 40, **keys)))
+    assert judgements(evidence) == ["fail"] * 5
+    assert "host h1 was still overloaded" in evidence.verdict.findings[-1].sentence
+
+
+def test_a_reaction_to_a_fault_without_effect_is_undecided(tmp_path):
+    datacenter = db_with(start=False)
+    faults = [fault("load_burst", 2, "db", lasts=3, percent=90)]
+    evidence = simulate(tmp_path, datacenter, faults, 6, expectations=["failovers >= 1"])
+    assert evidence.verdict.judgement == "inconclusive"
+    assert "had no visible effect" in evidence.verdict.why
+
+
+def test_an_overload_lasts_until_drs_has_moved_a_vm(tmp_path):
+    limits = ["moves >= 1", "longest_overload_s <= 35s", "longest_overload_s <= 2s"]
+    evidence = simulate(tmp_path, hot_spot("automatic"), [BURST], 40, expectations=limits)
+    assert judgements(evidence) == ["pass", "pass", "fail"]
+    moved_s = evidence.run.migrations[0].ended_s
+    assert evidence.run.outcomes["longest_overload_s"] == pytest.approx(moved_s - 2, abs=2.5)
+    assert "host h1 was overloaded from" in answer_of(evidence).text()
+
+
+def test_an_overload_is_unproved_while_no_vrm_reports_loads(tmp_path):
+    faults = [BURST | {"lasts": 20}, fault("vrm_hang", 8, None, lasts=8)]
+    limits = ["longest_overload_s <= 15s"]
+    evidence = simulate(tmp_path, hot_spot("manual"), faults, 30, expectations=limits)
+    assert judgements(evidence) == ["inconclusive"]
+
+
+def test_normal_operation_shows_the_spread_of_the_ft_delay(tmp_path):
+    datacenter = CLIENT | db_with(fault_tolerance=True)
+    evidence = simulate(tmp_path, datacenter, [], 40, expectations=["latency_p95_s <= 20ms"])
+    assert evidence.verdict.judgement == "fail"
+    assert evidence.run.outcomes["latency_p95_s"] == pytest.approx(0.05, abs=0.008)
