@@ -482,6 +482,12 @@ ALARMS.register(
 # Balancing
 ALARMS.register("drs.failed", WARNING, "a recommendation could not be applied")
 ALARMS.register(
+    "drs.failing",
+    ERROR,
+    "DRS or power management keeps failing to migrate VMs or to switch hosts on or off",
+    cleared_by=("drs.failing",),
+)
+ALARMS.register(
     "drs.unbalanced",
     WARNING,
     "a cluster is still unbalanced, and no migration would help",
@@ -544,7 +550,18 @@ for _kind, _severity, _meaning in (
     )
 
 # The platform
-ALARMS.register("volume.delete", WARNING, "volumes of deleted VMs haven't been removed yet")
+ALARMS.register(
+    "volume.delete",
+    WARNING,
+    "volumes of deleted VMs haven't been removed yet",
+    cleared_by=("volume.delete",),
+)
+ALARMS.register(
+    "vm.swap-file",
+    WARNING,
+    "a VM is running without a swap file because its datastore is full",
+    cleared_by=("vm.swap-file",),
+)
 ALARMS.register("datacenter.resume", ERROR, "VMs failed to restart when the datacenter resumed")
 ALARMS.register("datacenter.resumed", WARNING, "the last writes before a resume may be missing")
 ALARMS.register(

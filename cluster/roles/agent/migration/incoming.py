@@ -142,7 +142,9 @@ class IncomingMigration:
             with self._timeout.limit(limit_s):
                 message = await call.read()
         except TimeoutError:
-            raise Refused(f"host {self.source} sent nothing for {limit_s:g} s") from None
+            raise Refused(
+                f"the migration network carried nothing from {self.source} for {limit_s:g} s"
+            ) from None
         if message is grpc.aio.EOF:
             raise Refused(f"host {self.source} aborted the migration before the handover")
         received: pb.Outgoing | Data = message

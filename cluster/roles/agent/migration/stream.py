@@ -12,7 +12,7 @@ import grpc
 
 from cluster.roles.agent.migration.framing import Data, Receive, unframed
 from cluster.roles.agent.migration.timeouts import PACKING_S, SharedTimeout
-from cluster.rpc.errors import describe_failure
+from cluster.rpc.errors import NO_ANSWER, describe_failure
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.clock import Clock
 from cluster.runtime.log import Logger
@@ -146,13 +146,15 @@ class PageStream:
 
     def _timed_out(self) -> StreamBroken:
         return StreamBroken(
-            f"host {self._destination} didn't respond for {self._time_limit_s:g} s on the "
-            "migration network"
+            f"the migration network carried no response from {self._destination} for "
+            f"{self._time_limit_s:g} s"
         )
 
     async def _broken(self) -> StreamBroken:
         """Return the error with which the call ended."""
         code, details = await self._call.code(), await self._call.details()
         log.info("a stream ended", destination=self._destination, code=code.name, details=details)
+        if code in NO_ANSWER:  # only the VRM can tell whether the host itself is healthy
+            return StreamBroken(f"the migration network has no connection to {self._destination}")
         failure = grpc.aio.AioRpcError(code, grpc.aio.Metadata(), grpc.aio.Metadata(), details)
         return StreamBroken(describe_failure(failure, f"host {self._destination}"))

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.balancing.disk_hosts import with_disks
+from cluster.roles.vrm.balancing.failures import FailureWatch
 from cluster.roles.vrm.balancing.recommendations import (
     DONE,
     EXPIRED,
@@ -43,6 +44,9 @@ class Execution(Balancing):
     hosts: HostOperations
     rules: RuleStore
     pairs: PairParts
+
+    def __post_init__(self) -> None:
+        self.failures = FailureWatch(self.core, self.log)
 
     def apply(self, numbers: Iterable[int]) -> list[Recommendation]:
         """Apply recommendations with all that they depend on, in their order.
@@ -192,6 +196,9 @@ class Execution(Balancing):
                     vm=record.vm,
                     task=record.task,
                 )
+            self.failures.note_end(record)
+            if not self.core.inventory.cluster(record.cluster).planned:  # no later plan ends it
+                self.failures.end_if_idle(record.cluster)
         if record.action == POWER_ON:
             self.core.hooks.switched_on(record.cluster)
 

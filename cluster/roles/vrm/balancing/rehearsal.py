@@ -134,7 +134,8 @@ class Rehearsal:
         if result is None or result is PlanResult.RECOMMENDS:
             return False
         balancer, name = self._balancer, self._cluster.name
-        return balancer.watch.has_seen(name, result) and not balancer.log.open(name)
+        is_pending = balancer.log.open(name) or balancer.execution.failures.has_failures(name)
+        return balancer.watch.has_seen(name, result) and not is_pending
 
     def _rests_until_s(self) -> float:
         """Return until when no possible load has an effect, so that years need no rehearsal."""

@@ -12,7 +12,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.placement.local_places import LocalPlaces
 from cluster.roles.vrm.tasks.broadcast import Broadcast
-from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.roles.vrm.tasks.joint_calls import JointCalls
 from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
@@ -142,7 +142,7 @@ class VmVolumes:
                 arrays.create_task(self._keep_deleting(array))
 
     async def _keep_deleting(self, array: str) -> None:
-        silent = False
+        silent = array in active_objects(self.core.store, "volume.delete")
         while True:
             if not self._to_delete[array]:
                 await self._deletion_added.wait()
@@ -162,12 +162,16 @@ class VmVolumes:
                         "volume.delete",
                         f"the volumes of {len(numbers)} deleted VMs haven't been deleted yet: "
                         f"{error}",
+                        about=array,
                     )
                 silent = True
                 await self.core.clock.sleep(self.retry_s)
                 continue
-            silent = False
             with self.core.store.transaction():
+                if silent:
+                    text = f"array {array} is deleting the volumes of deleted VMs again"
+                    self.core.events.emit(Severity.INFO, "volume.delete", text, about=array)
+                silent = False
                 for number in numbers:
                     del self._to_delete[array][number]
                     self.core.store.write(

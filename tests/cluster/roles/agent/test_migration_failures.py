@@ -226,7 +226,8 @@ def test_a_vm_is_reclaimed_if_the_destination_reaches_no_array() -> None:
             await world.in_phase(HAND_OVER)
             cut(world, "chassis-2", "san-1", Plane.STORAGE)
             outcome = await world.outcome()
-            assert "didn't respond for 4.5 s" in outcome.reason
+            assert "migration network carried no response" in outcome.reason
+            assert "for 4.5 s" in outcome.reason
             assert outcome.downtime_s == pytest.approx(FINAL_S + LEASE_S / 2, abs=0.01)
             assert running(world, world.agent)
             assert world.expected_bytes(), "the hand-over may have been granted"
