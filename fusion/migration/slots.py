@@ -14,10 +14,10 @@ class MigrationSlots:
         self._of_host: Counter[str] = Counter()
         self._of_cluster: Counter[str] = Counter()
 
-    def take(self, cluster: str, source: str, destination: str) -> None:
-        """Count a migration between two hosts of ``cluster``."""
+    def take(self, cluster: str, source: str, destination: str, joined: str = "") -> None:
+        """Count a migration of a VM in ``cluster``, also in another one that is ``joined``."""
         self._of_host.update((source, destination))
-        self._of_cluster[cluster] += 1
+        self._of_cluster.update((cluster, joined))
 
     def why_full(self, cluster: ClusterSpec, *hosts: str) -> str:
         """Return the slot for which a migration between ``hosts`` has to wait; empty if none."""

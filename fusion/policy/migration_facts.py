@@ -35,6 +35,8 @@ class VmFacts:
     shares_image: bool = False
     #: Hosts that have its replicated volumes, or a copy of them. It can migrate among these.
     replicas: frozenset[str] = frozenset()
+    #: CPU baseline of the cluster that it leaves, if it moves to another one.
+    former_baseline: str = ""
 
     @property
     def changes_datastores(self) -> bool:

@@ -37,7 +37,12 @@ def migrate_vms(
     *,
     options: SubmitOptions,
     to: Annotated[
-        str, typer.Option("--to", metavar="HOST", help="Destination host; default: the best host.")
+        str,
+        typer.Option(
+            "--to",
+            metavar="HOST",
+            help="Destination host, in any cluster; default: the best host in its own.",
+        ),
     ] = "",
     compression: Annotated[
         Compression | None, typer.Option(help="How to compress the transferred memory.")

@@ -261,6 +261,7 @@ class _WithoutHost:
         self._state: Codes = np.zeros(0, dtype=np.int8)
         #: Cluster of each VM, by number.
         self._cluster_of: Ints = _NONE
+        self._configurations = -1  # a VM may have changed its cluster since
         self.counts = states.count(cluster_row=_NONE, state=self._state)
         #: The part of ``counts`` that is meant to be off.
         self.counts_off = self.counts
@@ -281,6 +282,8 @@ class _WithoutHost:
         if facts is not None and self.outdated(facts):
             self._state = WITHOUT_HOST[facts.snapshot().vm_state]
             self._find_off(facts)
+            if facts is not self._facts or facts.configurations != self._configurations:
+                self._cluster_of, self._configurations = _NONE, facts.configurations
             self._facts, self._revision, self._desires = facts, facts.revision, facts.desires
         state = self._state.copy()
         count = min(len(state), len(held))

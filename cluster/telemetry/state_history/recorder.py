@@ -165,8 +165,10 @@ class Recorder:
         await self.accounts.follow(sample.frame.time_s, self._waits.waits, sample.patch)
 
     def _learn_clusters(self, frame: Frame, renamed: Sequence[int]) -> None:
-        """Give the accounts the cluster of each new VM, as soon as that has a host."""
-        rows = np.union1d(self._hostless_rows, renamed).astype(np.int64)
+        """Give the accounts the cluster of each new or moved VM, as soon as that has a host."""
+        known = min(len(frame.vm_host), len(self._last.vm_host))
+        moved = np.flatnonzero(frame.vm_host[:known] != self._last.vm_host[:known])
+        rows = np.union1d(self._hostless_rows, [*renamed, *moved]).astype(np.int64)
         has_host = frame.vm_host[rows] != NO_HOST
         self._hostless_rows = rows[~has_host]
         if has_host.any():

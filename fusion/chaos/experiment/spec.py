@@ -188,6 +188,11 @@ class OrderedCommand:
         """Whether volumes may be elsewhere afterwards than in the datacenter file."""
         return self.name in PLACING_VOLUMES
 
+    @property
+    def may_change_cluster(self) -> bool:
+        """Whether its VM may be in another cluster afterwards."""
+        return self.name == "vm migrate" and any(it.startswith("--to") for it in self.arguments)
+
     def rolls_host(self, host: str, cluster: str) -> bool:
         """Return whether it is a rolling maintenance that includes ``host`` of ``cluster``."""
         patterns, clusters = self.rolled_hosts, self.rolled_clusters

@@ -78,6 +78,7 @@ class VmWaits:
         self._specs = {vm.spec.name: vm.spec for vm in facts.datacenter.vms}
         self._lasting = {vm.spec.name for vm in facts.datacenter.vms if vm.lasting}
         self._clusters = {cluster.name: cluster for cluster in facts.datacenter.clusters}
+        self._cluster_of = {host.name: host.cluster for host in facts.datacenter.hosts}
         self._recorded: dict[str, list[Wait]] = {}
         for wait in facts.waits:
             self._recorded.setdefault(wait.vm, []).append(_without_overdue_boot(wait, facts))
@@ -177,7 +178,9 @@ class VmWaits:
         """Return the plan by which HA restarts a VM of the file; None if it does not."""
         if (spec := self._specs.get(vm)) is None:
             return None
-        plan = restart_plan(spec, self._clusters[spec.cluster], self._facts.datacenter)
+        places = self._facts.places.get(vm)  # it may have migrated to another cluster
+        cluster = self._cluster_of.get(places[-1].host if places else "", spec.cluster)
+        plan = restart_plan(spec, self._clusters[cluster], self._facts.datacenter)
         return plan.alone() if plan.starter is Starter.HA else None
 
     def _of_many_vms(

@@ -6,6 +6,7 @@ In the end there is one valid instance of the VM, and a task that reports the ou
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from functools import cache
 from typing import Any
 
@@ -81,6 +82,12 @@ def datacenter() -> Datacenter:
 
 
 FACTS = datacenter()
+#: The destination is in a cluster where the VM needs a swap file. Each has a host for a restart.
+TWO_CLUSTERS = replace(
+    FACTS,
+    clusters=(ClusterSpec("c"), ClusterSpec("d", memory_overcommit=True)),
+    hosts=tuple(replace(FACTS.hosts[0], name=f"h-{k}", cluster="cd"[k % 2]) for k in range(4)),
+)
 OUT, IN, BOTH = Direction.OUT, Direction.IN, Direction.BOTH
 
 
@@ -113,12 +120,12 @@ FAULTS = {
 class Sweep:
     """Runs the migration and calls ``act`` after its message number ``at``, from 1."""
 
-    def __init__(self, at: int, act: Callable[[Sweep], None]) -> None:
+    def __init__(self, at: int, act: Callable[[Sweep], None], facts: Datacenter = FACTS) -> None:
         self._at = at
         self._act = act
         self.messages = 0
         self.violations: list[Violation] = []
-        self.world = SimulatedWorld(FACTS, seed=1)
+        self.world = SimulatedWorld(facts, seed=1)
         self.chaos = FaultRunner(self.world, ())
         self.stub = vrm_pb2_grpc.VrmStub(self.world.network("operator").channel(VRM))
         self.task = vrm_pb2.Task()
@@ -153,6 +160,10 @@ class Sweep:
         else:
             assert migration.state in ("stayed", "cancelled")
             assert self.task.reason or migration.state == "cancelled"
+        clusters = {host.name: host.cluster for host in self.world.datacenter.hosts}
+        assert vm.spec.cluster == clusters[vm.host]
+        assert vm.spec.cluster == clusters["h-1" if migration.state == "moved" else "h-0"]
+        assert self.world.agent(vm.host).spec_of(vm.host, vm.number).cluster == vm.spec.cluster
         if not facts.failovers():
             assert vm.host == ("h-1" if migration.state == "moved" else "h-0")
 
@@ -165,7 +176,7 @@ class Sweep:
     def instances(self) -> list[tuple[str, int]]:
         """Return the copies of the VM with their epochs."""
         found = []
-        for host in FACTS.hosts:
+        for host in self.world.datacenter.hosts:
             agent = self.world.agent(host.name)
             for copy in agent.copies.active() if agent is not None else ():
                 found.append((copy.host, copy.epoch))
@@ -204,17 +215,19 @@ class Sweep:
 
 
 @cache
-def undisturbed() -> int:
+def undisturbed(between_clusters: bool = False) -> int:
     """Run the migration without a failure; return the number of its messages."""
-    sweep = Sweep(0, lambda _: None)
+    sweep = Sweep(0, lambda _: None, TWO_CLUSTERS if between_clusters else FACTS)
     sweep.run()
     return sweep.messages
 
 
-def swept(act: Callable[[Sweep], None], first: int = 1) -> Iterator[Sweep]:
+def swept(
+    act: Callable[[Sweep], None], first: int = 1, between_clusters: bool = False
+) -> Iterator[Sweep]:
     """Run the migration with ``act`` at one message after another, until there are no more."""
-    for at in range(first, undisturbed() + 1, STEP):
-        sweep = Sweep(at, act)
+    for at in range(first, undisturbed(between_clusters) + 1, STEP):
+        sweep = Sweep(at, act, TWO_CLUSTERS if between_clusters else FACTS)
         sweep.run()
         assert sweep.messages >= at
         yield sweep
@@ -230,6 +243,16 @@ def test_whatever_breaks_at_any_message_one_good_vm_is_left(what: str, seed: int
     first = 1 + (seed + 5 * list(FAULTS).index(what)) % STEP
     outcomes = [sweep.task.status for sweep in swept(act, first)]
     assert first + len(outcomes) * STEP > 40
+
+
+@pytest.mark.seeds(0)
+@pytest.mark.parametrize("what", [name for name in FAULTS if name.endswith("dies")])
+def test_whatever_dies_between_clusters_the_vm_belongs_to_one(what: str, seed: int) -> None:
+    def act(sweep: Sweep) -> None:
+        sweep.world.spawn(sweep.chaos.carry_out(FAULTS[what]))
+
+    first = 1 + (seed + 5 * list(FAULTS).index(what)) % STEP
+    assert len([*swept(act, first, between_clusters=True)]) > 1
 
 
 @pytest.mark.seeds(0)

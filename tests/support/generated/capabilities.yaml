@@ -76,6 +76,9 @@ second-cluster:
       - !one
         - {name: "batch-{}", cluster: other, count: 2, first: 0, flavour: small, boot: 2s}
         - {name: "batch-{}", cluster: other, count: 1, flavours: [small], boot: 2s}
+  orders:
+    - [vm migrate batch-1 --to $host]
+    - [vm migrate $vm --to x7]
 
 added-hosts:
   orders:

@@ -19,11 +19,12 @@ from cluster.files.datacenter.states.values import written
 from cluster.files.datacenter.workload_trees import HeldTraces
 from fusion.availability.guest_clusters.spec import without_guest_clusters
 from fusion.hosts.memory.profiles import PROFILES
+from fusion.policy.rules import is_pattern
 from fusion.settings.disk_loads import VolumeQos
 from fusion.settings.hibernation import NO_PLAN
 from fusion.settings.migration import MigrationSettings
 from fusion.settings.unknowns import UnknownKind
-from fusion.spec import Datacenter
+from fusion.spec import ClusterSpec, Datacenter
 from fusion.studies.settings import NO_SETTINGS
 
 _WHY = "this can't be read from a state; use the datacenter file instead"
@@ -63,13 +64,33 @@ def _tree(state: Datacenter, traces: HeldTraces) -> Tree:
         heartbeat=heartbeat | own.get("heartbeat", {}),
         vrm=vrm | own.get("vrm", {}),
         unknown=_unknown(state),
-        clusters=[hardware.cluster_entry(state, cluster) for cluster in clusters],
+        clusters=[hardware.cluster_entry(state, _with_own_vms(state, it)) for it in clusters],
         hosts=hardware.host_entries(state, chosen),
         storage=hardware.storage_entry(state, chosen) | own.get("storage", {}),
         vms=[guests.vm_entry(state, vm, chosen, traces) for vm in state.vms],
         guest_clusters=[guests.guest_cluster_entry(each, chosen) for each in state.guest_clusters],
         services=[guests.service_entry(state, each) for each in state.services],
         clients=guests.client_entries(state),
+    )
+
+
+def _with_own_vms(state: Datacenter, cluster: ClusterSpec) -> ClusterSpec:
+    """Return ``cluster`` without references to VMs that have left it, which no file may have."""
+    own = {vm.spec.name for vm in state.vms if vm.spec.cluster == cluster.name}
+
+    def kept(vms: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(vm for vm in vms if vm in own or is_pattern(vm))
+
+    rules = (replace(it, vms=kept(it.vms)) for it in cluster.rules)
+    exceptions = (replace(it, vms=kept(it.vms)) for it in cluster.balancing.exceptions)
+    return replace(
+        cluster,
+        rules=tuple(
+            it
+            for it in rules
+            if len(it.vms) >= (1 if it.hosts else 2) or any(map(is_pattern, it.vms))
+        ),
+        balancing=replace(cluster.balancing, exceptions=tuple(it for it in exceptions if it.vms)),
     )
 
 

@@ -87,8 +87,8 @@ async def migrate_vm(call: Call) -> Json:
     vm = await find_vm(call)
     written = call.body.text("location")
     cluster, host = await location(call, written) if written else (vm.spec.cluster, "")
-    if cluster != vm.spec.cluster:
-        raise unsupported(f"VM {vm.spec.name} can migrate only within cluster {vm.spec.cluster}")
+    if cluster != vm.spec.cluster and not host:
+        raise unsupported(f"location: to move VM {vm.spec.name} to {cluster}, specify a host there")
     if await check_group(call):
         group = {RESOURCE_GROUP: call.body.text(RESOURCE_GROUP) or ""}
         await ended(call, await relabel(call, vm, group))

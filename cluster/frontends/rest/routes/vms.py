@@ -225,9 +225,7 @@ async def _moved(call: Call, vm: vrm_pb2.Vm, spec: common_pb2.VmSpec) -> list[st
     """Bind a VM to the host in the body, or to none. Returns the changed fields."""
     cluster, host = await location(call, call.body.text("location"))
     if cluster != vm.spec.cluster:
-        raise unsupported(
-            "the emulator can't move VMs between clusters; clone the VM there instead"
-        )
+        raise unsupported("only a migration moves a VM between clusters; use action/migrate")
     spec.pinned_to = host if call.body.boolean("isBindingHost") else ""
     return ["pinned_to"] if spec.pinned_to != vm.spec.pinned_to else []
 

@@ -438,6 +438,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
                 request.settings,
                 request.request_id,
                 moving=self._moving_together(request),
+                any_cluster=True,
             ),
         )
 

@@ -191,10 +191,10 @@ class AdmissionControl:
         """Return the needs of all VMs on hosts, and of those that wait for a restart."""
         left_out = {vm.number for vm in but}
         return [
-            ClusterLoad.of(vm.spec)
+            ClusterLoad.of(vm.spec.in_cluster(cluster) if vm.joins else vm.spec)
             for vm in self.inventory.vms.values()
             if (vm.state in ON_HOST or (vm.failing_over and vm.desired is Desired.RUNNING))
-            and vm.spec.cluster == cluster.name
+            and cluster.name in (vm.spec.cluster, vm.joins)
             and vm.number not in left_out
             and not vm.spec.belongs_to_host
         ]

@@ -58,11 +58,11 @@ class VmAssignments:
         else:
             self._put(vm, host)
 
-    def expect(self, vm: Vm, host: Host) -> None:
+    def expect(self, vm: Vm, host: Host, reserved: VmSpec | None = None) -> None:
         """Reserve the resources of a VM that migrates to ``host``, or has its standby there, until
-        ``drop_expected``.
+        ``drop_expected``. ``reserved`` is its specification there, if that differs.
         """
-        self.host_figures.expect(host.row, vm.spec)
+        self.host_figures.expect(host.row, reserved or vm.spec)
         self.revisions.count(host)
 
     def drop_expected(self, vm: Vm, host: Host, reserved: VmSpec | None = None) -> None:

@@ -133,10 +133,10 @@ class MigrationLog(History[Migration, str]):
         migration.forecast = forecast
         self._table.put(migration)
 
-    def end_moved(self, migration: Migration) -> None:
+    def end_moved(self, migration: Migration, warning: str = "") -> None:
         """Record that the destination has the VM."""
         self._end_with(migration, MOVED)
-        self._tasks.succeed(migration.task)
+        self._tasks.succeed(migration.task, warning)
 
     def end_stayed(self, migration: Migration, reason: str) -> None:
         """Record that the VM did not move, and why."""

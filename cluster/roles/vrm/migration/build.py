@@ -5,9 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from cluster.roles.vrm.agents.agents import Agents
+from cluster.roles.vrm.availability.admission_control import AdmissionControl
 from cluster.roles.vrm.availability.high_availability import HighAvailability
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.migration.cluster_changes import ClusterChanges
 from cluster.roles.vrm.migration.disks import MigratingDisks
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.migration.procedure import MigrationProcedure
@@ -41,7 +43,8 @@ def build(
     """Return the parts; VMs whose source is lost are left to ``failover``."""
     disks = MigratingDisks(core, agents.arrays.catalog, network)
     core.published.show(disks)
-    planner = MigrationPlanner(core, placer=placer, disks=disks)
+    changes = ClusterChanges(core.inventory, placer.rules, AdmissionControl(core.inventory, resync))
+    planner = MigrationPlanner(core, placer=placer, disks=disks, cluster_changes=changes)
     standby = StandbyDestinations(core, planner)
     procedure = MigrationProcedure(core, agents, planner=planner, availability=failover)
     service = MigrationService(

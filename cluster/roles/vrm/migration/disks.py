@@ -81,7 +81,7 @@ class MigratingDisks(ArrayCalls[ArrayDiskMovesStub]):
         Waiting migrations count too. Thin volumes give their reservation back, so a later choice
         would depend on which migrations have ended, and no plan could know it.
         """
-        cluster = self._core.inventory.cluster(vm.spec.cluster)
+        cluster = self._core.inventory.cluster(destination.spec.cluster)
         free_bytes = self._free_beside(self._core.migrations.open(), destination)
         return choose_datastores(vm.spec, cluster, destination.name, free_bytes)
 
@@ -90,7 +90,7 @@ class MigratingDisks(ArrayCalls[ArrayDiskMovesStub]):
         spec = migration.vm.spec
         if migration.settings.to_copy:
             return datastores_on(spec, destination.name)
-        cluster = self._core.inventory.cluster(spec.cluster)
+        cluster = self._core.inventory.cluster(destination.spec.cluster)
         free_bytes = self.free_on(destination)
         planned = migration.datastores.split()
         return choose_datastores(spec, cluster, destination.name, free_bytes, planned)

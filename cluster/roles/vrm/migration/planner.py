@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.migration.cluster_changes import ClusterChanges
 from cluster.roles.vrm.migration.disks import MigratingDisks
 from cluster.roles.vrm.migration.forecasts import MigrationForecasts
 from cluster.roles.vrm.placement.placer import Placer
@@ -34,7 +36,10 @@ _FROZEN = {
 class MigrationPlanner:
     """Applies the policies of ``fusion`` to the present state of VMs and hosts."""
 
-    def __init__(self, core: Core, *, placer: Placer, disks: MigratingDisks) -> None:
+    def __init__(
+        self, core: Core, *, placer: Placer, disks: MigratingDisks, cluster_changes: ClusterChanges
+    ) -> None:
+        self.cluster_changes = cluster_changes
         self.disks = disks
         self._with_disks: Collection[Vm] = ()
         self._core = core
@@ -68,30 +73,56 @@ class MigrationPlanner:
         destination: Host | None,
         moving: Moves = NO_MOVES,
         once_on: Collection[Host] = (),
+        *,
+        any_cluster: bool = False,
     ) -> tuple[Check, ...]:
         """Return all checks for a migration of ``vm``, to ``destination`` or to any host.
 
         Rules count VMs that are ``moving`` at the same time at their destinations. Hosts on standby
-        that are ``once_on`` count as in use.
+        that are ``once_on`` count as in use. The VM has to stay in its cluster, unless an operator
+        allows ``any_cluster``.
         """
         if vm.host is None:
             return self.checks_of_vm(vm)
         if destination is None:
             nowhere = Check("destination", passed=False, reason=self.why_nowhere(vm, moving))
             return (*self.checks_of_vm(vm), nowhere)
+        if any_cluster and destination.spec.cluster != vm.spec.cluster:
+            return self._checks_between_clusters(vm, destination, moving)
         (there,) = self._facts_for(vm, [destination], moving, once_on)
         cluster = self._inventory.cluster(vm.spec.cluster)
         return migration_checks.check(
             self.facts(vm), vm.host.spec, there, cluster, cluster.migration
         )
 
+    def _checks_between_clusters(self, vm: Vm, host: Host, moving: Moves) -> tuple[Check, ...]:
+        """Return the checks of ``vm`` as a member of the cluster of ``host``."""
+        assert vm.host is not None
+        old, new = (self._inventory.cluster(each.spec.cluster) for each in (vm, host))
+        spec = vm.spec.in_cluster(new)
+        facts = replace(
+            self.facts(vm),
+            spec=spec,
+            rules=self.rules.rules_of(spec),
+            former_baseline=old.cpu_baseline,
+        )
+        tenancy = self._tenancy([vm], [host], moving or self._with.get(vm, NO_MOVES))
+        (there,) = under_rules(facts, self._all_facts([host], [vm]), tenancy)
+        checks = migration_checks.check(facts, vm.host.spec, there, new, old.migration)
+        if not refusal(checks):
+            spec = there.spec_here(spec, new) if facts.with_disks else spec
+            checks += (self.cluster_changes.check_admission(spec),)
+        return (self.cluster_changes.check_rules(vm, new.name), *checks)
+
     def checks_of_vm(self, vm: Vm) -> tuple[Check, ...]:
         """Return the checks that do not depend on a destination."""
         return check_vm(self.facts(vm), self._inventory.cluster(vm.spec.cluster).migration)
 
-    def check(self, vm: Vm, destination: Host, moving: Moves = NO_MOVES) -> None:
+    def check(
+        self, vm: Vm, destination: Host, moving: Moves = NO_MOVES, *, any_cluster: bool = False
+    ) -> None:
         """Raise ``Refused`` with every failed check of a migration to ``destination``."""
-        why = refusal(self.checks(vm, destination, moving))
+        why = refusal(self.checks(vm, destination, moving, any_cluster=any_cluster))
         if why:
             raise Refused(why)
 
@@ -119,6 +150,8 @@ class MigrationPlanner:
         named: Host | None,
         avoided: Collection[str] = (),
         moving: Moves = NO_MOVES,
+        *,
+        any_cluster: bool = False,
     ) -> Host | None:
         """Return the ``named`` destination for ``vm`` or else the best one, ``None`` if only
         ``avoided`` hosts are suitable.
@@ -126,7 +159,7 @@ class MigrationPlanner:
         Raises ``Refused`` if the VM cannot move there, or to any host.
         """
         if named is not None:
-            self.check(vm, named, moving)
+            self.check(vm, named, moving, any_cluster=any_cluster)
             return named
         chosen = self.best(vm, avoided, moving)
         if chosen is None and not (avoided and self.best(vm, moving=moving)):

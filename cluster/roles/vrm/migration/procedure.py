@@ -106,14 +106,16 @@ class MigrationProcedure:
                 f"VM {vm.title} is migrating from {source.name} to {destination.name}",
             )
             forecasts.update_recent(migration)
-        self.core.inventory.assignments.expect(vm, destination)
+            self._reserve(migration)
+            if warning := self._rules_left(vm):
+                self._emit(migration, Severity.WARNING, "vm.rule-yielded", warning)
         self.core.spawn(self._carry_out(migration, operation))
 
     def resume(self, migration: Migration) -> None:
         """Find the outcome of a migration that was under way before a restart of the VRM."""
         migration.task.cancellable = True
         operation = self.core.operations.resume(migration.vm, VmAction.MIGRATE, migration.task)
-        self.core.inventory.assignments.expect(migration.vm, migration.target)
+        self._reserve(migration)
         self.core.spawn(self._find_out(migration, operation))
 
     async def cancel(self, migration: Migration) -> None:
@@ -146,16 +148,37 @@ class MigrationProcedure:
             if migration.source is host:
                 self.source_lost(migration.vm, FailoverCause.HALTED, last_seen_s)
 
+    def _reserve(self, migration: Migration) -> None:
+        """Count the VM on its destination, and in the cluster of that host."""
+        vm, host = migration.vm, migration.target
+        there = self.planner.cluster_changes.spec_on(vm.spec, host)
+        vm.joins = "" if there.cluster == vm.spec.cluster else there.cluster
+        self.core.inventory.assignments.expect(vm, host, there)
+
+    def _release(self, migration: Migration) -> None:
+        vm, host = migration.vm, migration.target
+        vm.joins = ""
+        there = self.planner.cluster_changes.spec_on(vm.spec, host)
+        self.core.inventory.assignments.drop_expected(vm, host, there)
+
+    def _rules_left(self, vm: Vm) -> str:
+        """Return a warning if ``vm`` is leaving rules behind with its cluster."""
+        return vm.joins and self.planner.cluster_changes.check_rules(vm, vm.joins).reason
+
     # The procedure
 
     async def _carry_out(self, migration: Migration, operation: VmOperation) -> None:
         if operation.previous is not None:
             await operation.previous.wait()
         try:
-            there = None
+            vm, there = migration.vm, None
+            if vm.joins and (failures := await self.core.swap_files.allocate([vm])):
+                raise failures[vm.number]
             if migration.with_disks:
                 await self.planner.disks.reserve(migration)
                 there = self.planner.disks.spec_after(migration)
+            if vm.joins:
+                there = self.planner.cluster_changes.spec_on(there or vm.spec, migration.target)
             await self.agents.client.migrate(migration.source, migration, there)
         except AgentUnavailable:
             pass  # it may have started: the next session of the source shows that, or the array
@@ -329,10 +352,15 @@ class MigrationProcedure:
         """Give the VM to the destination, with all consequences in one transaction."""
         vm, source, destination = migration.vm, migration.source, migration.target
         self._losses.pop(migration, None)
+        joins, warning = vm.joins, self._rules_left(vm)
         with self.core.store.transaction():
-            self.core.inventory.assignments.drop_expected(vm, destination)
+            self._release(migration)
+            if joins:
+                spec = self.planner.cluster_changes.spec_on(vm.spec, destination)
+                self.core.inventory.catalog.configure(vm, spec, unsure=vm.cpu_unsure)
+                self.planner.rules.reindex()
             self.core.inventory.assignments.hand_over(vm, destination, migration.epoch_there)
-            self.core.migrations.end_moved(migration)
+            self.core.migrations.end_moved(migration, warning)
             if migration.evacuates:
                 self.core.evacuated.add(vm, source)
             else:
@@ -368,7 +396,7 @@ class MigrationProcedure:
         vm, source, destination = migration.vm, migration.source, migration.target
         has_stopped = vm.spec.container and bool(migration.progress.downtime_s)
         with self.core.store.transaction():
-            self.core.inventory.assignments.drop_expected(vm, destination)
+            self._release(migration)
             if epoch == migration.epoch_back:
                 self.core.inventory.assignments.hand_over(vm, source, epoch)
             if migration.task.mode == CANCELLING:
@@ -389,7 +417,7 @@ class MigrationProcedure:
             migration, Loss(FailoverCause.HALTED, self.core.inventory.last_seen_s(source))
         )
         with self.core.store.transaction():
-            self.core.inventory.assignments.drop_expected(vm, migration.target)
+            self._release(migration)
             self._fail(migration, outcome.reason)
             self.core.operations.end(operation)
             self.availability.fail_over(source, loss.cause, loss.last_seen_s, [vm])
@@ -417,6 +445,8 @@ def _summary(migration: Migration) -> str:
     """Return the result of a migration that moved its VM."""
     source = migration.source.name
     moved = f"VM {migration.vm.title} moved from {source} to {migration.target.name}"
+    if migration.source.spec.cluster != migration.target.spec.cluster:
+        moved += f" in cluster {migration.target.spec.cluster}"
     result = result_of(migration.progress, migration.settings)
     if result is None:
         if disk_bytes := migration.forecast.disk_bytes:

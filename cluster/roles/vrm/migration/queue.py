@@ -67,7 +67,7 @@ class MigrationQueue:
     def _check_all(self) -> None:
         slots = MigrationSlots()
         for each in self.core.migrations.under_way():
-            slots.take(each.vm.spec.cluster, each.source.name, each.target.name)
+            slots.take(each.vm.spec.cluster, each.source.name, each.target.name, each.vm.joins)
         with self.core.store.transaction():
             for migration in self.core.migrations.waiting():
                 if migration.task.ended:
@@ -95,13 +95,17 @@ class MigrationQueue:
             self.core.hooks.standby_in_the_way(vm)
             return "waiting for its standby to be released"
         cluster = self.core.inventory.cluster(vm.spec.cluster)
-        full = slots.why_full(cluster, migration.source.name, name_of(migration.destination))
+        named = migration.destination
+        there = self.core.inventory.cluster(named.spec.cluster) if named else cluster
+        full = slots.why_full(cluster, migration.source.name) or slots.why_full(
+            there, name_of(named)
+        )
         if full:
             return f"waiting for {full}"
         try:
-            destination = self.planner.destination(vm, migration.destination, slots.full(cluster))
+            destination = self.planner.destination(vm, named, slots.full(cluster), any_cluster=True)
         except Refused as refusal:
-            coming = self.standby.request(vm, migration.destination)
+            coming = self.standby.request(vm, named)
             if coming is None:
                 self._drop(migration, str(refusal))
                 return ""
@@ -110,7 +114,7 @@ class MigrationQueue:
         if destination is None:
             return "waiting for a migration slot on a host with room for it"
         self._start(migration, destination)
-        slots.take(cluster.name, migration.source.name, destination.name)
+        slots.take(cluster.name, migration.source.name, destination.name, vm.joins)
         return ""
 
     def _start(self, migration: Migration, destination: Host) -> None:

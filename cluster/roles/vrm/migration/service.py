@@ -83,14 +83,15 @@ class MigrationService:
         *,
         evacuates: bool = False,
         moving: Moves = NO_MOVES,
+        any_cluster: bool = False,
     ) -> Task:
         """Queue a migration of ``vm``, to the best host if no ``destination`` is given.
 
         If it needs a host on standby, it waits for that.
 
         ``evacuates`` marks a migration that empties its source. Rules count VMs that are ``moving``
-        at the same time at their destinations. Raises ``InvalidInput``, and
-        ``Refused`` with every check that failed.
+        at the same time at their destinations. Only operators name a host in ``any_cluster``.
+        Raises ``InvalidInput``, and ``Refused`` with every check that failed.
         """
         complete = self._complete(vm, settings, destination)
         conflict = self._conflict(vm)
@@ -98,7 +99,7 @@ class MigrationService:
             raise conflict
         with self.planner.taking_disks([vm] if complete.with_disks else ()):
             try:
-                self.planner.destination(vm, destination, moving=moving)
+                self.planner.destination(vm, destination, moving=moving, any_cluster=any_cluster)
             except Refused:
                 if self.standby.choose(vm, destination, moving=moving) is None:
                     raise
@@ -137,7 +138,7 @@ class MigrationService:
                 destination = self.planner.best(vm, moving=moving)
         conflict = self._conflict(vm)
         free = Check("queue", passed=conflict is None, reason=str(conflict or ""))
-        checks = (free, *self.planner.checks(vm, destination, moving))
+        checks = (free, *self.planner.checks(vm, destination, moving, any_cluster=True))
         if not all(check.passed for check in checks):
             coming = self.standby.choose(vm, named, moving=moving)
             if coming is not None:

@@ -41,11 +41,11 @@ class RuleStore:
         #: VMs that the launch starts as soon as they have volumes.
         self.launching: dict[Vm, None] = {}
         self.revision = 0
-        self._apply()
-        self.core.hooks.hosts_changed.follow(lambda _: self._apply())
+        self.reindex()
+        self.core.hooks.hosts_changed.follow(lambda _: self.reindex())
 
-    def _apply(self) -> None:
-        """Begin to use the present rules."""
+    def reindex(self) -> None:
+        """Apply the present rules to the present hosts and VMs of their clusters."""
         self._by_name: dict[str, list[tuple[str, str]]] = {}
         for key in self._rules:
             for name in key[1], "/".join(key):
@@ -90,7 +90,7 @@ class RuleStore:
             (cluster, rule.name, _stored(cluster, rule)),
         )
         self._rules[cluster, rule.name] = rule
-        self._apply()
+        self.reindex()
         return cluster, rule
 
     def remove(self, cluster: str, name: str) -> tuple[str, Rule]:
@@ -98,7 +98,7 @@ class RuleStore:
         found = self._find(cluster, name)
         self.core.store.write("DELETE FROM rules WHERE cluster = ? AND name = ?", found)
         rule = self._rules.pop(found)
-        self._apply()
+        self.reindex()
         return found[0], rule
 
     def enable(self, cluster: str, name: str, *, enabled: bool) -> tuple[str, Rule]:
@@ -114,7 +114,7 @@ class RuleStore:
             "UPDATE rules SET rule = ? WHERE cluster = ? AND name = ?",
             (_stored(found[0], rule), *found),
         )
-        self._apply()
+        self.reindex()
         return found[0], rule
 
     def members(self, cluster: str, without: Host | None = None) -> Members:

@@ -45,11 +45,11 @@ class RuledVms:
         self._last = 0  # highest number of a VM in the columns
         self._numbers = self._rules = np.zeros(0, dtype=np.int64)
 
-    def rules_of(self, vm: VmSpec) -> tuple[int, ...]:
-        """Return the places in the tenancy of the rules that apply to ``vm``."""
+    def rules_of(self, vm: VmSpec, host: Host | None = None) -> tuple[int, ...]:
+        """Return the places in the tenancy of the rules of ``vm``, now or on ``host``."""
         if not self.index.rules:
             return ()
-        key = vm.cluster, vm.name
+        key = vm.cluster if host is None else host.spec.cluster, vm.name
         if key not in self._of_vm:
             self._of_vm[key] = self.index.of_vm(*key)
         return self._of_vm[key]
@@ -72,10 +72,10 @@ class RuledVms:
         count = np.bincount(cells, minlength=self._empty.count.size).reshape(shape)
         tenancy = replace(self._empty, count=count, elsewhere=self._empty.elsewhere.copy())
         for vm, (possible, final) in elsewhere.items():
-            for place in self.rules_of(vm.spec):
-                united = self.index.rules[place].kind is RuleKind.TOGETHER
-                for host in final if united else possible:
-                    tenancy.add([place], host.row)
+            for host in possible:
+                for place in self.rules_of(vm.spec, host):
+                    if host in final or self.index.rules[place].kind is not RuleKind.TOGETHER:
+                        tenancy.add([place], host.row)
         return tenancy
 
     def _positions(
@@ -88,14 +88,15 @@ class RuledVms:
         for vm in self._taken():
             found[vm] = (_hosts(vm.host), ())
         for migration in self._migrations.open():
-            if self.rules_of(migration.vm.spec):
+            spec = migration.vm.spec
+            if self.rules_of(spec) or self.rules_of(spec, migration.destination):
                 destination = _hosts(migration.destination)
                 found[migration.vm] = (
                     _hosts(migration.vm.host, migration.destination),
                     destination,
                 )
         for vm, target in moving.items():
-            if self.rules_of(vm.spec):
+            if self.rules_of(vm.spec) or self.rules_of(vm.spec, target):
                 found[vm] = (_hosts(vm.host, target), _hosts(target))
         for vm in without:
             found[vm] = ((), ())

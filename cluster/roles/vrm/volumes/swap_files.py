@@ -18,7 +18,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.interfaces.swap_files import SwapFiles
 from cluster.roles.vrm.inventory.holds import Hold
 from cluster.roles.vrm.inventory.records import Vm
-from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.rpc.swap_files import files_from_message, files_to_message
 from cluster.rpc.v1 import swap_files_pb2 as pb
 from cluster.rpc.v1.swap_files_pb2_grpc import ArraySwapFilesStub
@@ -26,7 +26,7 @@ from cluster.runtime.network import Network
 from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, Refused
 from fusion.storage.swap_files import SwapFile, fits, swap_file
-from fusion.vms.states import VmState
+from fusion.vms.states import VmState, vm_number
 
 #: Kind of the event about a running VM that does not get the swap file that it should have.
 NO_ROOM = "vm.swap-file"
@@ -78,10 +78,10 @@ class VmSwapFiles(SwapFiles):
         self._core = core
         self._client = client
         self._arrays = {name: _Array(name) for name in arrays}
-        self._warned: set[int] = set()  # numbers of VMs
+        self._warned = set(map(vm_number, active_objects(core.store, NO_ROOM)))  # numbers of VMs
         hooks = core.hooks
         hooks.vms_specified.follow(self._note)
-        for event in (hooks.vm_placed, hooks.vm_deleted):
+        for event in (hooks.vm_placed, hooks.vm_deleted, hooks.migration_ended):
             event.follow(lambda vm: self._note([vm]))
         hooks.serving.follow(self._begin)
 
@@ -89,7 +89,9 @@ class VmSwapFiles(SwapFiles):
         """Return the file that a VM should have now."""
         if not _started(vm):
             return None
-        return swap_file(vm.spec, self._core.inventory.clusters[vm.spec.cluster])
+        clusters = self._core.inventory.clusters
+        file = swap_file(vm.spec, clusters[vm.spec.cluster])
+        return swap_file(vm.spec, clusters[vm.joins]) if vm.joins and file is None else file
 
     def is_changing(self, vm_number: int) -> bool:
         """Return whether a request about the file of a VM is due or under way."""
@@ -171,6 +173,7 @@ class VmSwapFiles(SwapFiles):
             array.files, array.known = await self._client.files(array.name), True
             array.due.update(dict.fromkeys(array.files))
             self._note(self._core.inventory.vms.values())
+            array.due.update(dict.fromkeys(sorted(self._warned)))
         targets = {number: self._target(array, number) for number in array.due}
         changes = {n: file for n, file in targets.items() if file != array.files.get(n)}
         # A VM that starts meanwhile must not count on room that is being given back.
@@ -211,8 +214,11 @@ class VmSwapFiles(SwapFiles):
         if vm is not None and vm.spec.volumes and _home(vm) != array.name:
             return
         if vm is None or reason is None:
+            if vm is not None and number in self._warned:
+                text = f"VM {vm.title} is no longer missing its swap file"
+                self._core.events.emit_about(vm, Severity.INFO, NO_ROOM, text)
             self._warned.discard(number)
-        elif vm.works and not vm.holds.tasks and number not in self._warned:
+        elif vm.works and not (vm.holds.tasks or vm.joins) and number not in self._warned:
             self._warned.add(number)
             text = (
                 f"VM {vm.title} is running without a swap file next to its first volume: {reason}"

@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.preflight.blast_radius import vms_changing_clusters
 from cluster.tools.chaos.preflight.expected_targets import ExpectedTargets, expected_targets
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.faults.kinds import Extent, PartyRole
@@ -18,15 +19,18 @@ def separate_hosts(loaded: Loaded) -> list[str]:
     if not datacenter.packs_automatically:
         return []
     parties = Parties.of(datacenter)
+    leaving = vms_changing_clusters(loaded)
     at_risk = {
         name
         for expected in expected_targets(loaded)
-        for name in _ends(expected, datacenter, parties)
+        for name in _ends(expected, datacenter, parties, leaving)
     }
     return [host.name for host in datacenter.hosts if host.name in at_risk]
 
 
-def _ends(expected: ExpectedTargets, datacenter: Datacenter, parties: Parties) -> set[str]:
+def _ends(
+    expected: ExpectedTargets, datacenter: Datacenter, parties: Parties, leaving: set[str]
+) -> set[str]:
     fault = expected.fault
     spec = fault.kind.spec
     if spec.targets_only(PartyRole.PHYSICAL_SWITCH):
@@ -35,7 +39,7 @@ def _ends(expected: ExpectedTargets, datacenter: Datacenter, parties: Parties) -
         return set()  # a host in a shared process dies alone
     ends = {parties.host_of.get(name, name) for name in expected.radius}
     for vm in datacenter.vms:
-        if vm.spec.name == fault.targets.host_of:  # it never leaves its cluster
+        if vm.spec.name == fault.targets.host_of and vm.spec.name not in leaving:
             ends &= {host.name for host in datacenter.hosts if host.cluster == vm.spec.cluster}
     if fault.peers is not None:
         with suppress(NotFound):  # hosts that are added later have their own processes

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from contextlib import suppress
 
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.preflight.expected_targets import expected_targets
 from fusion.availability.services.probed import probe_clients
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, BlastRadius, Run
-from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import ADD_HOST
+from fusion.chaos.faults.kinds import PartyRole
+from fusion.errors import NotFound
 
 #: State of a VM that the VRM cannot determine, for example after its own restart.
 UNKNOWN = "unknown"
@@ -39,7 +42,18 @@ def vms_on_planned_hosts(loaded: Loaded) -> tuple[str, ...]:
     planned = {host_of.get(name, name) for name in planned_radius(loaded)}
     clusters = {host.cluster for host in datacenter.hosts if host.name in planned}
     specs = (vm.spec for vm in loaded.datacenter.vms if vm.start)
-    return tuple(spec.name for spec in specs if spec.cluster in clusters)
+    arriving = vms_changing_clusters(loaded) if clusters else set()
+    return tuple(it.name for it in specs if it.cluster in clusters or it.name in arriving)
+
+
+def vms_changing_clusters(loaded: Loaded) -> set[str]:
+    """Return the VMs that an operation may migrate to another cluster."""
+    found, parties = set[str](), Parties.of(loaded.datacenter)
+    for order in loaded.experiment.orders:
+        if order.vms is not None and order.command.may_change_cluster:
+            with suppress(NotFound):  # an earlier operation creates them
+                found.update(candidates(order.vms, [PartyRole.VM], parties))
+    return found
 
 
 def blast_radius(loaded: Loaded, run: Run) -> BlastRadius:

@@ -128,18 +128,18 @@ const WITH_DISKS = "Also copy local disks to the destination";
 /** @param {Page} page */
 const hasLocalDatastores = ({ run }) => run.about.datastores?.some((/** @type {{ kind?: string }} */ { kind }) => kind === "local");
 
-/** Other hosts of the cluster, with their load. @param {Form} form @param {string} label */
-function Hosts({ page: { run, frame }, found, set }, label) {
+/** Other hosts of the cluster, or of all clusters, with their load. @param {Form} form @param {string} label */
+function Hosts({ page: { run, frame }, found, set }, label, anyCluster = false) {
   const { about } = run, here = about.hosts.indexOf(found.host);
   const hosts = about.hosts.flatMap((/** @type {string} */ name, /** @type {number} */ i) =>
-    i !== here && about.cluster?.[i] === found.cluster && frame.hostState[i] === 0
-      ? [[name, Math.round(frame.hostLoad[i] / 2.55)]]
+    i !== here && (anyCluster || about.cluster?.[i] === found.cluster) && frame.hostState[i] === 0
+      ? [[name, Math.round(frame.hostLoad[i] / 2.55), about.cluster[i] === found.cluster ? "" : ` in cluster ${about.cluster[i]}`]]
       : []
   );
   return h("label.field", label,
     select(draft.host ?? "", (host) => set({ host: host || undefined }), {},
       h("option", { value: "" }, "Best host (automatic)"),
-      hosts.map(([name, load]) => h("option", { key: name, value: name }, `${name}, ${load}\u00a0% busy`))));
+      hosts.map(([name, load, where]) => h("option", { key: name, value: name }, `${name}${where}, ${load}\u00a0% busy`))));
 }
 
 /** Reasons why a plan would be refused. @param {any} plan */
@@ -152,7 +152,7 @@ function Move(form) {
   const { head, back, send, set, found, page } = form, options = { host: draft.host, with_disks: draft.with_disks ??= found.has_local_disks };
   const { found: plan, refusal } = answers.get(page, { do: "vm.plan-migration", vm: found.id, ...options }, 5000);
   const well = plan?.destination && plan.checks.every((/** @type {any} */ check) => check.passed), cast = plan?.forecast;
-  return [head, Hosts(form, "Destination host"), found.has_local_disks && Check(set, "with_disks", WITH_DISKS),
+  return [head, Hosts(form, "Destination host", true), found.has_local_disks && Check(set, "with_disks", WITH_DISKS),
     !plan
       ? h("p", refusal ?? "Running checks …")
       : well
@@ -166,7 +166,8 @@ function Move(form) {
         }`, cast?.memory_bytes && ` It is using ${bytes(cast.used_bytes)} of its ${bytes(cast.memory_bytes)} of memory.`,
         cast?.disk_bytes > 0 && ` Its local disks hold ${bytes(cast.disk_bytes)}.`,
         cast?.throttle_share > 0 && ` It will be throttled by up to ${percent(cast.throttle_share)}.`,
-        cast && !cast.converges && " Its memory is changing faster than it can be copied, so this may take longer.")
+        cast && !cast.converges && " Its memory is changing faster than it can be copied, so this may take longer.",
+        plan.checks.map((/** @type {any} */ check) => check.reason ? ` ${check.reason}.` : "").join(""))
       : Problems(plan),
     h("div.acts", back,
       well && h("button.button.main", { onclick: send(options, `Migrate ${found.name} to ${plan.destination}`) }, "Migrate"))];

@@ -1,0 +1,150 @@
+"""A VM migrates to another cluster, and follows the settings of that one from then on."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from cluster import Datacenter
+from cluster.files.datacenter import load
+from cluster.files.datacenter.states.description import describe
+from fusion.errors import Refused
+
+
+def estate(old: dict | None = None, new: dict | None = None, **keys: Any) -> dict[str, Any]:
+    host = {"count": 2, "cores": 8, "memory": "16GiB"}
+    vm = {"cluster": "old", "vcpus": 1, "memory": "1GiB", "boot": "1s"}
+    return {
+        "clusters": [{"name": "old", **(old or {})}, {"name": "new", **(new or {})}],
+        "hosts": [
+            {"name": "a{}", "cluster": "old", "cpu_generation": "Skylake", **host},
+            {"name": "b{}", "cluster": "new", "cpu_generation": "Ice Lake", **host},
+        ],
+        "vms": [
+            {**vm, "name": "web-1", "initial_host": "a1", **keys.pop("web", {})},
+            {**vm, "name": "web-2", "initial_host": "a2", **keys.pop("other", {})},
+        ],
+        **keys,
+    }
+
+
+def apart(strength: str, vms: Any = ("web-1", "web-2")) -> dict[str, Any]:
+    return {
+        "rules": [{"name": "spread", "kind": "keep-apart", "vms": [*vms], "strength": strength}]
+    }
+
+
+def place(dc: Datacenter, vm: str = "web-1") -> tuple[str, str, str]:
+    row = next(it for it in dc.vms.to_dicts() if it["name"] == vm)
+    return row["cluster"], row["host"], row["state"]
+
+
+def test_the_new_cluster_restarts_the_vm_also_after_a_saved_state(tmp_path):
+    with Datacenter.simulate(estate({"ha": False}, {"memory_overcommit": True})) as dc:
+        dc.vms["web-1"].migrate("b1")
+        assert place(dc) == ("new", "b1", "running")
+        state = dc.save_state(tmp_path / "state")
+    with Datacenter.simulate(state) as dc:
+        dc.fault("host_crash", place(dc)[1])
+        dc.run("60s")
+        assert place(dc) == ("new", "b2", "running")
+
+
+@pytest.mark.parametrize(
+    ("file", "says"),
+    [
+        (estate(apart("must")), "rule spread"),
+        (
+            estate(new={"admission": {"policy": "spare-hosts", "hosts": ["b1"]}}),
+            "reserved for failovers",
+        ),
+        (
+            estate(
+                new={"admission": {"policy": "percentage", "cpu": 75, "memory": 75}},
+                web={"memory": "10GiB"},
+            ),
+            "failover capacity",
+        ),
+        (estate(new={"cpu_baseline": "Haswell"}), "cluster new's baseline"),
+    ],
+)
+def test_a_refusal_names_the_obstacle(file, says):
+    with Datacenter.simulate(file) as dc:
+        assert not dc.vms["web-1"].migrate("b1", dry_run=True).passed
+        with pytest.raises(Refused, match=says):
+            dc.vms["web-1"].migrate("b1")
+        assert place(dc) == ("old", "a1", "running")
+
+
+@pytest.mark.parametrize("baseline", ["", "Skylake"])
+def test_only_a_baseline_keeps_the_way_back_open(baseline):
+    with Datacenter.simulate(estate(new={"cpu_baseline": baseline} if baseline else {})) as dc:
+        dc.vms["web-1"].migrate("b1")
+        assert dc.vms["web-1"].migrate("a1", dry_run=True).passed == bool(baseline)
+
+
+def test_a_should_rule_stays_behind_with_a_warning():
+    with Datacenter.simulate(estate(apart("should"))) as dc:
+        plan = dc.vms["web-1"].migrate("b1", dry_run=True)
+        assert plan.passed
+        assert "rule spread" in plan.checks[1].reason
+        assert dc.vms["web-1"].migrate("b1").reason == plan.checks[1].reason
+
+
+def test_the_file_of_a_state_has_no_rule_about_a_vm_that_has_left(tmp_path):
+    (file := tmp_path / "dc.yaml").write_text(json.dumps(estate(apart("should"))))
+    state = load(str(file))
+    first, second = state.vms
+    moved = replace(first, spec=first.spec.in_cluster(state.clusters[1]), initial_host="b1")
+    described = describe(replace(state, vms=(moved, second))).expand()
+    assert [vm.spec.cluster for vm in described.vms] == ["new", "old"]
+    assert not described.clusters[0].rules
+
+
+def test_the_rules_of_the_new_cluster_count_vms_that_are_arriving():
+    rule = apart("must", ["web-*"])
+    with Datacenter.simulate(estate(rule, rule)) as dc:
+        first = dc.vms["web-1"].migrate("b1", wait=False)
+        assert not dc.vms["web-2"].migrate("b1", dry_run=True).passed
+        first.wait()
+        assert not dc.vms["web-2"].migrate("b1", dry_run=True).passed
+        dc.vms["web-2"].migrate("b2")
+
+
+def test_admission_control_counts_vms_that_are_arriving():
+    size = {"memory": "5GiB"}
+    file = estate(
+        new={"admission": {"policy": "percentage", "cpu": 75, "memory": 75}}, web=size, other=size
+    )
+    with Datacenter.simulate(file) as dc:
+        assert dc.vms["web-2"].migrate("b2", dry_run=True).passed
+        dc.vms["web-1"].migrate("b1", wait=False)
+        dc.run("100ms")
+        assert not dc.vms["web-2"].migrate("b2", dry_run=True).passed
+
+
+def test_a_protected_vm_gets_its_standby_in_the_new_cluster():
+    with Datacenter.simulate(estate(web={"fault_tolerance": True})) as dc:
+        dc.run("20s")
+        dc.vms["web-1"].migrate("b1")
+        dc.run("20s")
+        dc.fault("host_crash", "b1")
+        dc.run("5s")
+        assert place(dc) == ("new", "b2", "running")
+
+
+def test_replicated_disks_move_and_get_their_copy_in_the_new_cluster():
+    local = {"name": "ssd", "hosts": "*", "capacity": "100GiB", "replication": "1m"}
+    volumes = {"volumes": [{"size": "1GiB", "datastore": "ssd"}]}
+    file = estate(web=volumes, other=volumes, storage={"local": [local]})
+    with Datacenter.simulate(file) as dc:
+        dc.run("70s", skip_quiet=True)
+        assert not dc.vms["web-1"].migrate("b1", dry_run=True).passed
+        dc.vms["web-1"].migrate("b1", with_disks=True)
+        dc.run("130s", skip_quiet=True)
+        dc.fault("host_crash", "b1")
+        dc.run("60s")
+        assert place(dc) == ("new", "b2", "running")
