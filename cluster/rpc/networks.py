@@ -56,6 +56,7 @@ def port_group_to_message(group: PortGroup) -> pb.PortGroup:
         arp_suppression_kbps=group.arp_suppression_kbps,
         ip_suppression_kbps=group.ip_suppression_kbps,
         shaping=None if group.shaping == UNSHAPED else shaping_to_message(group.shaping),
+        gateway_vlan=group.gateway_vlan,
     )
 
 
@@ -75,6 +76,7 @@ def port_group_from_message(message: pb.PortGroup) -> PortGroup:
         ip_suppression_kbps=message.ip_suppression_kbps,
         shaping=shaping_from_message(message.shaping),
         up=not message.down,
+        gateway_vlan=message.gateway_vlan if message.HasField("gateway_vlan") else None,
     )
 
 

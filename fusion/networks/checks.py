@@ -50,7 +50,7 @@ def port_group_violations(group: PortGroup, config: NetworkConfig) -> Iterator[V
         return
     if group.mode is PortMode.ACCESS:
         yield from _access_violations(group)
-        vlans = str(config.subnets[group.subnet].vlan) if group.subnet else group.vlans
+        vlans = group.vlans or (str(config.subnets[group.subnet].vlan) if group.subnet else "")
     else:
         yield from _trunk_violations(group)
         vlans = group.vlans
@@ -67,7 +67,7 @@ def name_violations(name: str) -> Iterator[Violation]:
 def _access_violations(group: PortGroup) -> Iterator[Violation]:
     if group.native is not None:
         yield Violation("native", "only valid for trunk port groups; use vlan instead")
-    if group.subnet and group.vlans:
+    if group.subnet and group.vlans and group.gateway_vlan is None:  # a change may get it wrong
         yield Violation(
             "vlan", f"subnet {group.subnet} already sets the VLAN; remove one of the two"
         )

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from fusion.errors import InvalidInput
+from fusion.networks.drops import with_one_end
 from fusion.networks.gateway import connect
 from fusion.networks.switching.addressing import BROADCAST
 from fusion.networks.switching.config import Protocol, ToPort, ToTunnel, ToVlan
@@ -15,7 +16,7 @@ from fusion.networks.switching.network import Network
 from fusion.networks.switching.packet import Packet
 from fusion.networks.switching.ports import Port
 from fusion.networks.switching.routing import trace_route
-from fusion.networks.switching.trace import Reason, Trace
+from fusion.networks.switching.trace import Reason, Stage, Trace, TraceBuilder
 
 
 def trace_packet(
@@ -26,16 +27,16 @@ def trace_packet(
     port: int,
     *,
     changes: Mapping[str, Any],
-) -> Sequence[Trace] | str:
+) -> Sequence[Trace]:
     """Return the legs of the way of a packet to ``port`` of ``target``, or to all ports of a VLAN.
 
-    The packet differs in ``changes`` from a usual one of its sender. Returns a sentence if there is
-    no route.
+    The packet differs in ``changes`` from a usual one of its sender.
     """
+    sender = source.addresses[0] if source.addresses else ""
     if target is None:
-        sender = source.addresses[0] if source.addresses else ""
         packet = Packet(source.mac, BROADCAST, protocol, sender, "", port)
-        return [forward(network, source.name, replace(packet, **changes))]
+        leg = forward(network, source.name, replace(packet, **changes))
+        return [with_one_end(leg) if leg.reason else leg]
     route = trace_route(
         network,
         source.name,
@@ -47,8 +48,11 @@ def trace_packet(
     if protocol is Protocol.ARP and len(route.legs) > 1:
         raise InvalidInput("protocol: ARP doesn't leave its VLAN; specify a port in the same VLAN")
     if not route.legs:
-        return route.sentence
-    return _varied(network, route.legs, changes) if changes else route.legs
+        unsent = TraceBuilder()
+        unsent.stop(Stage.VNIC, source.vm, "no route", -1, Reason.NO_ROUTE)
+        packet = Packet(source.mac, target.mac, protocol, sender, "", port)
+        return [unsent.build(source.name, packet, None, route.reason, route.sentence)]
+    return [*map(with_one_end, _varied(network, route.legs, changes) if changes else route.legs)]
 
 
 def connect_others(

@@ -20,28 +20,36 @@ class PortStates:
     """
 
     def __init__(
-        self, config: NetworkConfig, failed_uplinks: Iterable[tuple[str, str]] = ()
+        self,
+        config: NetworkConfig,
+        failed_uplinks: Iterable[tuple[str, str]] = (),
+        failed_switches: Iterable[str] = (),
     ) -> None:
         """``failed_uplinks`` are given by host and NIC."""
         self._network = Network(config)
         for host, nic in failed_uplinks:
             self._network.set_uplink(host, nic, False)
-        uplinks = (uplink for host in config.wiring.hosts for uplink in host.uplinks)
-        limits = [link.vlans for link in uplinks] + [link.vlans for link in config.wiring.cables]
-        self._links_limit_vlans = any(limits)
+        for name in failed_switches:
+            self._network.set_physical_switch(name, False)
+        self._links_limit_vlans = config.wiring.limits_vlans
 
     def of(self, port: Port) -> PortState:
         """Return the state of ``port``, whose port group must be in the configuration."""
         network = self._network
         if closed := network.why_closed(port):
             return closed.state
-        vlan = network.usual_tagging(port).main_vlan  # in which the gateway sends to it
-        if not network.tagging(port).carries(vlan):
+        if not network.tagging(port).carries(network.gateway_vlan(port)):
             return PortState.WRONG_VLAN
         if not network.links.working(network.location(port)):
             return PortState.NO_UPLINK
-        if self._links_limit_vlans:
-            reason, _ = obstacle(network, GATEWAY_PORT, vlan, port)
-            if reason is Reason.VLAN_NOT_CARRIED:
-                return PortState.VLAN_NOT_CARRIED
+        if self.missing_vlan(port):
+            return PortState.VLAN_NOT_CARRIED
         return PortState.BLOCKS_CLIENTS if port.refuses_clients else PortState.UP
+
+    def missing_vlan(self, port: Port) -> str:
+        """Return a clause about the trunk that keeps clients from ``port``, if one does."""
+        if not self._links_limit_vlans:
+            return ""
+        network = self._network
+        reason, text = obstacle(network, GATEWAY_PORT, network.gateway_vlan(port), port)
+        return text if reason is Reason.VLAN_NOT_CARRIED else ""

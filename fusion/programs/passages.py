@@ -49,10 +49,7 @@ class SwitchView:
         self.config = config
         self.links = links
         self._network = network = Network(config)
-        for uplink, share in links.shares.items():
-            network.set_uplink(uplink.host, uplink.nic, share > 0)
-        for name in links.switches_down:
-            network.set_physical_switch(name, False)
+        network.fail_links(links)
         connect_gateway(network)
         self._found: dict[tuple[str, str], tuple[Port, Port, Passage | None]] = {}
 

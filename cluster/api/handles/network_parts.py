@@ -185,6 +185,8 @@ class PortGroup(Handle):
     ip_mac_binding: bool
     arp_suppression_kbps: int | None
     ip_suppression_kbps: int | None
+    #: Set while its VMs are cut off because it isn't in the VLAN that it was created with.
+    problem: str | None
     ports: int
     #: Number of its ports whose VMs are powered on.
     ports_on: int

@@ -86,6 +86,7 @@ def port_group_row(group: pb.PortGroup) -> Row:
         "ip_mac_binding": group.ip_mac_binding,
         "arp_suppression_kbps": group.arp_suppression_kbps or None,
         "ip_suppression_kbps": group.ip_suppression_kbps or None,
+        "problem": group.problem or None,
     }
 
 

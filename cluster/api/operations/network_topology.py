@@ -37,9 +37,8 @@ async def put_subnet(
     request = pb.PutSubnetRequest(
         subnet=subnet, replace=replace, mask=_mask(given) if replace else None
     )
-    return network_rows.subnet_row(
-        await connection.call(NetworksStub(connection.channel).PutSubnet, request)
-    )
+    found = await connection.call(NetworksStub(connection.channel).PutSubnet, request)
+    return network_rows.subnet_row(found) | ({"problem": found.problem} if found.problem else {})
 
 
 async def remove_subnet(connection: Connection, name: str) -> Row:

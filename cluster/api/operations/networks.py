@@ -2,14 +2,23 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+
+import grpc
+
 from cluster.api import values
 from cluster.api.connection import Connection
 from cluster.api.operations import network_rows
 from cluster.api.operations.arguments import Texts, any_text, count, words
 from cluster.api.operations.rows import Row
+from cluster.rpc.faults import RECENT_S, fault_message
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
-from fusion.errors import InvalidInput, NotFound
+from cluster.rpc.v1.power_pb2 import PowerListRequest
+from cluster.rpc.v1.power_pb2_grpc import PowerLogStub
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import BMC
+from fusion.errors import FusionError, InvalidInput, NotFound
 from fusion.networks.addresses import plain_address
 from fusion.units import parse_rate
 
@@ -115,6 +124,12 @@ async def trace(
         sender_port=count(sender_port, "--sender-port"),
         rate_bps=0.0 if rate == "" else values.parsed(parse_rate, rate, "--rate"),
     )
+    with suppress(FusionError, grpc.aio.AioRpcError, KeyError):  # the VRM may be the only party
+        log = PowerLogStub(connection.network.channel(BMC, Plane.BMC))
+        listing = PowerListRequest(with_power_ons=True)
+        request.power.CopyFrom(await log.ListOff(listing, timeout=RECENT_S))
+        active = (span for span in await connection.faults.recent() if span.ended_s is None)
+        request.faults.extend(fault_message(span.dated) for span in active)
     return network_rows.trace_row(
         await connection.call(NetworksStub(connection.channel).TracePacket, request)
     )

@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import port_groups as operations
+from cluster.cli.terminal import output
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.option_groups import with_groups
@@ -99,7 +100,10 @@ def set_port_group(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Change a port group. Hosts apply the change within two heartbeats."""
+    """Change a port group. Hosts apply the change within two heartbeats.
+
+    Another VLAN cuts its VMs off until you set it back. To renumber, move the ports to a new group.
+    """
     row = ask(
         datacenter,
         lambda it: operations.set_port_group(
@@ -107,6 +111,8 @@ def set_port_group(
         ),
     )
     print_row(row, f"port group {name} changed", json=json)
+    if row["problem"]:
+        output.warning(row["problem"])
 
 
 @port_groups.command("remove")

@@ -7,6 +7,7 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import network_topology as operations
+from cluster.cli.terminal import output
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
@@ -110,6 +111,8 @@ def set_subnet(
         ),
     )
     print_row(row, f"subnet {name} changed", json=json)
+    if "problem" in row:
+        output.warning(row["problem"])
 
 
 @subnets.command("remove")

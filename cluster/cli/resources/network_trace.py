@@ -29,13 +29,14 @@ def trace(
         str,
         typer.Argument(
             metavar="FROM",
-            help="Sending VM or port, or 'client' for a sender outside the datacenter.",
+            help="Sending VM, port or IP address, or 'client' for a sender outside the datacenter.",
         ),
     ],
     destination: Annotated[
         str,
         typer.Argument(
-            metavar="TO", help="Receiving VM or port, or 'broadcast' for all ports in the VLAN."
+            metavar="TO",
+            help="Receiving VM, port or IP address, or 'broadcast' for all ports in the VLAN.",
         ),
     ],
     *,

@@ -39,7 +39,9 @@ def port_group_columns(network: pb.GetNetworkResponse) -> list[Column]:
         Column("ON", [str(count) for count in network.ports_on], right=True, dispensable=3),
         Column("LIMIT", [_limit(*each) for each in limits], right=True),
         *_load_columns(network.loads or [None] * len(groups)),
-        Column("STATE", ["down" if group.down else "up" for group in groups]),
+        Column(
+            "STATE", ["down" if it.down else "wrong VLAN" if it.problem else "up" for it in groups]
+        ),
     ]
 
 

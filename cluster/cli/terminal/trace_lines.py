@@ -69,6 +69,7 @@ def _place_of(step: Row) -> tuple[str, str, str]:
     match Stage(step["stage"]):
         case Stage.VNIC:
             place, kind, part = name, "VM", "sent" if step["after"] is None else "delivered"
+            part = "" if step["reason"] else part
         case Stage.PORT:
             place, kind, part = name.rpartition(".")[0] or name, "VM", f"port {name}"
         case Stage.RULE:

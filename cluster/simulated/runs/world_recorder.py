@@ -43,7 +43,8 @@ class WorldRecorder:
         self._gateway.world = world
         self._vrm.follow(world)
         self._parties.follow(world)
-        sample = at_once(self._recorder.take_sample(world.loop.now_s))
+        active = [span.dated for span in world.faults if span.ended_s is None]
+        sample = at_once(self._recorder.take_sample(world.loop.now_s, active))
         self._faults.read({str(n): span for n, span in enumerate(world.faults)}, sample.patch)
         at_once(self._recorder.add_accounts(sample))
         return sample

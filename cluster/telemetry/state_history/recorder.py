@@ -40,6 +40,7 @@ from cluster.telemetry.state_history.sections.tasks import Tasks
 from cluster.telemetry.state_history.states import NOT_ON_HOST, HostDisplayState
 from fusion.availability.assumed_values import has_objective
 from fusion.base.host_names import HostNames
+from fusion.chaos.faults.schedule import Fault
 from fusion.settings.platforms import PLATFORMS
 from fusion.spec import Datacenter
 
@@ -127,8 +128,13 @@ class Recorder:
         #: Time in which all hosts report to a VRM that has started again.
         self._reports_s = 3 * datacenter.heartbeat_interval_s
 
-    async def take_sample(self, now_s: float) -> StateSample:
-        """Take a sample. ``now_s`` is the time of its frame if the VRM does not answer."""
+    async def take_sample(self, now_s: float, faults: Sequence[Fault] = ()) -> StateSample:
+        """Take a sample. ``now_s`` is the time of its frame if the VRM does not answer.
+
+        Traced packets meet the active ``faults``.
+        """
+        for traces in (each for each in self._sections if isinstance(each, Networks)):
+            traces.faults = faults
         patch, places = Patch(), self._places
         try:
             request = vrm_pb2.GetStatesRequest(names=self.sampler.names, with_restarting=True)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
-from fusion.health.accounts.causes import WaitCause
+from fusion.health.accounts.causes import TRUNK_KEY, WaitCause
 from fusion.health.accounts.guest_waits import STUN_KEY
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restart_plan import ha_restarts, vms_with_ha
@@ -160,6 +160,8 @@ def _by_faults(wait: Wait, faults: Collection[FaultKind]) -> Reason | None:
     mechanisms = {kind.spec.mechanism for kind in faults}
     if wait.cause is WaitCause.NO_STORAGE and any(it.spec.targets in _OF_ARRAYS for it in faults):
         return Reason(Sort.ARRAY, wait.subject)
+    if wait.key == TRUNK_KEY:
+        return Reason(Sort.SWITCH, "", remedy=f"add the VLAN to the trunk, since {wait.detail}")
     if wait.cause is WaitCause.NO_NETWORK and FaultMechanism.PORT in mechanisms:
         return Reason(Sort.ALONE, "")
     return of_wiring(faults) if wait.cause in _CUT_OFF else None

@@ -10,14 +10,18 @@ from fusion.availability.guest_record.places import with_ends
 from fusion.base.names import some_of
 from fusion.chaos.faults.kinds import FaultKind, spec_of
 from fusion.chaos.faults.shared_planes import hosts_cut_off
+from fusion.chaos.faults.uplinks import uplinks_of
 from fusion.chaos.splits.ends import VRM, pairs_of
 from fusion.chaos.splits.lanes import MANAGEMENT, STORAGE
-from fusion.health.accounts.causes import WaitCause
+from fusion.health.accounts.causes import TRUNK_KEY, WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
 from fusion.hosts.chassis import sharing_of
+from fusion.networks.port_states import PortStates
+from fusion.networks.switching.ports import Port
+from fusion.networks.vm_cards import cards_of, group_of
 
 #: Faults that take the links of network cards.
 _OF_WIRING = (FaultKind.SWITCH_DOWN, FaultKind.UPLINK_DOWN)
@@ -81,6 +85,26 @@ class NetworkFaults:
             if step.cause is WaitCause.HOST_BOOT and (cuts := self._cuts_from_vrm(step.subject)):
                 cut = Step(WaitCause.NO_NETWORK, step.subject, math.inf, detail=_format(cuts))
                 return wait.with_steps((*wait.then[:row], cut, *wait.then[row:]))
+        return wait
+
+    def with_missing_vlan(self, wait: Wait, from_s: float) -> Wait:
+        """Return ``wait`` with the VLAN that is missing on the way that its fault has left.
+
+        Its VM has been silent since ``from_s``.
+        """
+        facts, at_s = self._facts, max(wait.from_s, from_s)
+        failed = [name for it in facts.faults if it.from_s <= at_s < it.to_s for name in it.targets]
+        config = facts.datacenter.network
+        if config is None or not config.wiring.limits_vlans:
+            return wait
+        uplinks = [it for name, it in uplinks_of(facts.datacenter).items() if name in failed]
+        states = PortStates(config, uplinks, set(failed).intersection(config.wiring.physical))
+        for spec in (vm.spec for vm in facts.datacenter.vms if vm.spec.name == wait.vm):
+            group = group_of(next(iter(cards_of(spec).values())))
+            for host in sorted(hosts_during(wait.vm, at_s, at_s, facts)):
+                if missing := states.missing_vlan(Port(wait.vm, wait.vm, group, "", host=host)):
+                    detail = f"{missing} during {wait.detail}"
+                    return replace(wait, detail=detail, other_key=TRUNK_KEY)
         return wait
 
     def _cuts_from_vrm(self, host: str) -> list[InjectedFault]:

@@ -305,7 +305,9 @@ class VmWaits:
             return
         for fault in self._network_faults.reaching(*silence, fitting):
             wait = Wait(silence.vm, WaitCause.NO_NETWORK, silence.vm, fault.from_s, fault.to_s)
-            yield replace(wait, detail=fault.kind)
+            yield self._network_faults.with_missing_vlan(
+                replace(wait, detail=fault.kind), silence.from_s
+            )
 
     def _outlasting(
         self, silence: Silence, of_network: Sequence[Wait], others: Sequence[Wait]

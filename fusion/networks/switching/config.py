@@ -83,7 +83,7 @@ DEFAULT_GROUP = "default"
 class PortGroup:
     """Settings that ports of a distributed ``switch`` share.
 
-    An access port group has one VLAN: that of its ``subnet``, or ``vlans``, where 0 stands for
+    An access port group has one VLAN: ``vlans``, or else that of its ``subnet``; 0 stands for
     untagged frames. A trunk has several ``vlans``, and untagged frames of guests belong to
     ``native``. Suppression limits broadcasts of each port, and 0 means no limit.
     """
@@ -101,6 +101,8 @@ class PortGroup:
     ip_suppression_kbps: int = 0
     shaping: PortShaping = UNSHAPED
     up: bool = True
+    #: VLAN that it was created with, where the gateway reaches it; ``None`` until its first change.
+    gateway_vlan: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -229,6 +231,12 @@ class Wiring:
     cables: tuple[Cable, ...] = ()
     hosts: tuple[HostSwitch, ...] = ()
     cards: tuple[HostSwitch, ...] = ()
+
+    @property
+    def limits_vlans(self) -> bool:
+        """Whether any uplink or cable has a list of VLANs."""
+        uplinks = (uplink for host in self.hosts for uplink in host.uplinks)
+        return any(it.vlans for it in uplinks) or any(it.vlans for it in self.cables)
 
 
 @dataclass(frozen=True, slots=True)

@@ -81,6 +81,9 @@ class _Walk:
         network, packet, trace = self._network, self._packet, self.trace
         trace.parts.add(Part("port", port.name))
         after = trace.step(Stage.VNIC, port.vm, f"sends {packet}", -1, packet.tag or 0)
+        if barrier := network.barriers.get(port.host):
+            trace.stop(Stage.PORT, port.name, barrier[1], after, barrier[0])
+            return None
         closed = network.why_closed(port)
         vlan = None if closed else network.tagging(port).entering(packet.tag)
         if vlan is None:
@@ -201,8 +204,11 @@ class _Walk:
     def _cross(
         self, at: Location, uplink: Uplink, direction: Direction, frame: _Frame, after: int
     ) -> int | None:
-        """Return the step over an uplink; ``None`` if it does not carry the VLAN."""
+        """Return the step over an uplink; ``None`` if the frame does not pass it."""
         name = f"{at.host} {uplink.nic}"
+        if barrier := self._network.barriers.get(at.host):
+            self.trace.stop(Stage.UPLINK, name, barrier[1], after, barrier[0])
+            return None
         if frame.vlan not in admitted(uplink.vlans):
             text = f"does not carry {_in(frame.vlan)}"
             self.trace.stop(Stage.UPLINK, name, text, after, Reason.VLAN_NOT_CARRIED)
@@ -284,6 +290,9 @@ class _Walk:
         hosts = [(port, Direction.OUT)]
         if target is not None:
             trace.parts.add(Part("port", target.name))
+            if barrier := network.barriers.get(target.host):
+                trace.stop(Stage.UPLINK, target.host, barrier[1], after, barrier[0])
+                return
             if closed := network.why_closed(target):
                 trace.stop(Stage.PORT, target.name, closed.text, after, closed.reason)
                 return

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from fusion.networks.switching.addressing import parse_network
 from fusion.networks.switching.changes import FABRIC, MIRRORS, ROUTING, TRUNKS, Changes, Part
@@ -15,8 +15,11 @@ from fusion.networks.switching.members import Members
 from fusion.networks.switching.port_state import PortState
 from fusion.networks.switching.ports import Port, PortTable
 from fusion.networks.switching.security import PortRule, compile_rules
-from fusion.networks.switching.tagging import Tagging, tagging_of
+from fusion.networks.switching.tagging import Tagging, gateway_vlan_of, tagging_of
 from fusion.networks.switching.trace import Reason, Trace
+
+if TYPE_CHECKING:
+    from fusion.chaos.faults.uplinks import LinkState
 
 #: Addresses of clients, a range for documentation (RFC 5737).
 _CLIENTS = "203.0.113.0/24"
@@ -50,6 +53,8 @@ class Network:
         self.mirror_ports: frozenset[str] = frozenset()
         #: VLANs of copies, in which switches learn no addresses.
         self.mirror_vlans: frozenset[int] = frozenset()
+        #: Hosts that no frame enters or leaves, each with the reason and a clause. Only for traces.
+        self.barriers: Mapping[str, tuple[Reason, str]] = {}
         self.changes = Changes()
         self._tagging: dict[str, Tagging] = {}  # by port group, once asked for
         self._rules: dict[tuple[tuple[str, ...], Direction], tuple[PortRule, ...]] = {}
@@ -69,8 +74,13 @@ class Network:
         return self._tagging_of(port.group) if port.vlan is None else Tagging(port.vlan)
 
     def usual_tagging(self, port: Port) -> Tagging:
-        """Return the VLANs of the group of a port, which it should have."""
-        return self._tagging_of(port.group)
+        """Return the VLANs that a port should have: its group's, unless these are wrong."""
+        tagging, vlan = self._tagging_of(port.group), self.gateway_vlan(port)
+        return tagging if tagging.carries(vlan) else Tagging(vlan)
+
+    def gateway_vlan(self, port: Port) -> int:
+        """Return the VLAN in which the gateway sends to a port."""
+        return gateway_vlan_of(self.config.port_groups[port.group], self.config)
 
     def rules(self, port: Port, direction: Direction) -> tuple[PortRule, ...]:
         """Return the ordered security rules of a port; without any, everything passes."""
@@ -196,6 +206,13 @@ class Network:
         """Record that a physical switch works, or that it failed."""
         self.links.set_physical_switch(name, up)
         self.changes.add(FABRIC)
+
+    def fail_links(self, links: LinkState) -> None:
+        """Record the uplinks and physical switches that faults have taken down."""
+        for uplink in (it for it, share in links.shares.items() if not share):
+            self.set_uplink(uplink.host, uplink.nic, False)
+        for name in links.switches_down:
+            self.set_physical_switch(name, False)
 
     def set_cable(self, one: str, other: str, up: bool) -> None:
         """Record that the cable between two physical switches works, or that it failed."""

@@ -49,6 +49,8 @@ def verdict(
 
 def obstacle(network: Network, source: Port, vlan: int, target: Port) -> tuple[Reason, str]:
     """Return the first obstacle between ``source`` and ``target`` for frames of a VLAN."""
+    if barrier := network.barriers.get(target.host):
+        return barrier
     closed = network.why_closed(target)
     if closed:
         return closed.reason, f"port {target.name}: {closed.text}"
@@ -68,7 +70,7 @@ def obstacle(network: Network, source: Port, vlan: int, target: Port) -> tuple[R
             if vlan not in admitted(uplinks[0].vlans):
                 return (
                     Reason.VLAN_NOT_CARRIED,
-                    f"uplink {uplinks[0].nic} of host {at.host} does not carry VLAN {vlan}",
+                    f"switch {uplinks[0].to} does not carry VLAN {vlan} to host {at.host}",
                 )
             ends.append([uplink.to for uplink in uplinks])
         of_ways = [_between(network, first, last, vlan) for first, last in product(*ends)]

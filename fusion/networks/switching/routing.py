@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
+from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.changes import ROUTING, Part
 from fusion.networks.switching.config import Protocol
 from fusion.networks.switching.connections import KnownConnections
@@ -70,7 +71,8 @@ def _hops(
 ) -> list[tuple[Port, Port, int | None]] | str:
     """Return the ends and the VLAN tag of each leg, or a sentence if there is no route."""
     here, there = network.usual_tagging(sender), network.usual_tagging(receiver)
-    vlan = _common_vlan(here, there)
+    from_gateway = sender.name == GATEWAY
+    vlan = network.gateway_vlan(receiver) if from_gateway else _common_vlan(here, there)
     if vlan is not None:
         return [(sender, receiver, here.leaving(vlan))]
     router = network.ports.get(network.config.router)

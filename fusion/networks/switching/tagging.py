@@ -46,7 +46,7 @@ class Tagging:
 
 def tagging_of(group: PortGroup, config: NetworkConfig) -> Tagging:
     """Return the treatment of tags at the ports of ``group``."""
-    if group.subnet:
+    if group.subnet and not group.vlans:
         return Tagging(config.subnets[group.subnet].vlan)
     vlans = parse_vlans(group.vlans)
     if group.mode is PortMode.ACCESS:
@@ -55,3 +55,19 @@ def tagging_of(group: PortGroup, config: NetworkConfig) -> Tagging:
     if native is None and UNTAGGED in vlans:
         native = UNTAGGED
     return Tagging(native, vlans)
+
+
+def gateway_vlan_of(group: PortGroup, config: NetworkConfig) -> int:
+    """Return the VLAN in which the gateway sends to the ports of ``group``."""
+    return tagging_of(group, config).main_vlan if group.gateway_vlan is None else group.gateway_vlan
+
+
+def vlan_problem(group: PortGroup, config: NetworkConfig) -> str:
+    """Return why the VLAN of ``group`` cuts its VMs off, and what to do; empty if it doesn't."""
+    if group.gateway_vlan is None or tagging_of(group, config).carries(group.gateway_vlan):
+        return ""
+    return (
+        f"the VMs in port group {group.name} are cut off until you set it back to VLAN "
+        f"{group.gateway_vlan}, where the gateway reaches it; to renumber, add a port group with "
+        "the new VLAN and move the ports there"
+    )

@@ -44,6 +44,7 @@ class Reason(StrEnum):
     MIRROR_AWAY = "mirror-away"  # the destination of copies is not on the host of their source
     NO_ROUTE = "no-route"  # between subnets
     NOBODY = "nobody"  # no port has the address
+    HOST_DOWN = "host-down"  # only operators' traces have it
 
 
 class FrameStep(NamedTuple):

@@ -45,6 +45,7 @@ def test_a_port_group_has_every_setting(fusion: Fusion) -> None:
         "weight": 9,
         "dhcp_isolation": True,
         "ip_mac_binding": True,
+        "problem": None,
         "arp_suppression_kbps": 2,
         "ip_suppression_kbps": 10,
     }

@@ -71,7 +71,7 @@ def test_a_trace_shows_every_rule(fusion: Fusion) -> None:
     assert "in: allow members of web" in said.out
     assert said.out.endswith("The packet reaches web-1\n")
     said = fusion("net", "trace", "client", "db", "--port", "22")
-    assert said.out.endswith("The packet does not reach db. Dropped at db: the VM is off.\n")
+    assert said.out.endswith("does not reach db. Dropped at switch core, because db is off.\n")
     assert "sent by a client" in said.out
 
 
@@ -83,6 +83,15 @@ def test_port_groups_change_until_they_are_removed(fusion: Fusion) -> None:
     assert (row["mode"], row["vlans"], row["native"], row["up"]) == ("access", "30", None, False)
     assert fusion(*group, "remove", "dmz").out == "port group dmz removed\n"
     assert fusion(*group, "remove", "dmz").code == 2
+
+
+def test_a_command_that_changes_a_vlan_says_what_follows(fusion: Fusion) -> None:
+    for part in ("port-group", "subnet"):
+        said = " ".join(fusion("net", part, "set", "web", "--vlan", "200").err.split())
+        assert "cut off until you set it back to VLAN 10" in said
+        assert "move the ports" in said
+        assert "wrong VLAN" in fusion("net", "list").out
+        assert not fusion("net", part, "set", "web", "--vlan", "10").err
 
 
 def test_security_groups_change_until_they_are_removed(fusion: Fusion) -> None:

@@ -20,7 +20,6 @@ def legs(source: str, target: str, protocol: Protocol = TCP, **changes: Any) -> 
     network = site()
     to = network.ports[target] if target else None
     found = trace_packet(network, network.ports[source], to, protocol, 80, changes=changes)
-    assert not isinstance(found, str)
     return [*found]
 
 
@@ -49,9 +48,8 @@ def test_a_broadcast_reaches_all_ports_of_its_vlan() -> None:
 def test_without_a_route_there_is_a_sentence() -> None:
     network = site(router="")
     ends = network.ports["web-1"], network.ports["db"]
-    sentence = trace_packet(network, *ends, TCP, 80, changes={})
-    assert isinstance(sentence, str)
-    assert "no router connects them" in sentence
+    (leg,) = trace_packet(network, *ends, TCP, 80, changes={})
+    assert "no router connects them" in leg.sentence
 
 
 @pytest.mark.parametrize(

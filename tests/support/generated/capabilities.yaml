@@ -558,6 +558,7 @@ networks:
     - {fault: guest_network_hog, target: $vm, rate: 10Gbit/s}
   orders:
     - [net port down $vm, net port up $vm]
+    - [net port-group set lan --vlan 200, net port-group set lan --vlan 10]
     - [net subnet add dmz --vlan 30 --network 10.0.30.0/24, net subnet set dmz --network 10.0.30.0/23, net subnet remove dmz]
     - [net port-group add lab --vlan 40 --switch production, net port-group set lab --sent 50Mbit/s, net port-group remove lab]
     - [net switch add backup --uplinks eth2, net switch set backup --vlans 1-99, net switch remove backup]

@@ -107,13 +107,10 @@ def _has_vlan(group: network_pb2.PortGroup, vlan: int, vlans: dict[str, int]) ->
 @routes.get(PORT_GROUP)
 async def get_port_group(call: Call) -> Json:
     await find_switch(call)
-    network = await read_network(call, "port_groups", only=call.path["group"])
-    for group, ports in zip(network.port_groups, network.ports, strict=True):
-        if (group.switch, group.name) == (call.path["switch"], call.path["group"]):
-            subnets = await read_network(call, "subnets", only=group.subnet or group.name)
-            view = port_group_view(call.urns, group, ports, subnet_vlans(subnets.subnets))
-            return described(view, await texts_of_port_group(call, group.name))
-    raise not_found(f"switch {call.path['switch']} has no port group {call.path['group']}")
+    group, ports = await _present(call)
+    subnets = await read_network(call, "subnets", only=group.subnet or group.name)
+    view = port_group_view(call.urns, group, ports, subnet_vlans(subnets.subnets))
+    return described(view, await texts_of_port_group(call, group.name))
 
 
 @routes.post(f"{SWITCH}/portgroups", Right.MANAGE_NETWORKS)
@@ -127,7 +124,7 @@ async def create_port_group(call: Call) -> Json:
     if any((port_group_name(texts, one), at) == (name, switch) for one, at in present.items()):
         raise invalid(f"name: switch {switch} already has a port group {name}")
     group = network_pb2.PortGroup(switch=switch)
-    if "vlans" not in _change(call, group) and not group.subnet:
+    if "vlans" not in _change(call, group):
         raise invalid("specify vlanId, vlanRange or subnetUrn")
 
     async def order(own_name: str) -> network_pb2.PortGroup:
@@ -150,8 +147,8 @@ def _texts(body: Fields) -> Labels:
 
 @routes.put(PORT_GROUP, Right.MANAGE_NETWORKS)
 async def modify_port_group(call: Call) -> Json:
-    group = await _present(call)
-    name, paths = call.body.name(), _change(call, group)
+    group, ports = await _present(call)
+    name, paths = call.body.name(), _change(call, group, has_ports=ports > 0)
     if paths:
         await put_port_group(call, group, paths)
     texts = (await port_group_texts(call)).get(group.name, {}) | _texts(call.body)
@@ -164,21 +161,22 @@ async def modify_port_group(call: Call) -> Json:
 
 @routes.delete(PORT_GROUP, Right.MANAGE_NETWORKS)
 async def delete_port_group(call: Call) -> Json:
-    group = await _present(call)
+    group, _ = await _present(call)
     await remove_port_group(call, group.name)
     await describe_port_group(call, group.name, {})
     return joint(call, "portgroup.delete", ("portgroups", group.name))
 
 
-async def _present(call: Call) -> network_pb2.PortGroup:
-    """Return the port group in the path of the request."""
-    for group in (await read_network(call, "port_groups", only=call.path["group"])).port_groups:
+async def _present(call: Call) -> tuple[network_pb2.PortGroup, int]:
+    """Return the port group in the path of the request, and the number of its ports."""
+    network = await read_network(call, "port_groups", only=call.path["group"])
+    for group, ports in zip(network.port_groups, network.ports, strict=True):
         if (group.switch, group.name) == (call.path["switch"], call.path["group"]):
-            return group
+            return group, ports
     raise not_found(f"switch {call.path['switch']} has no port group {call.path['group']}")
 
 
-def _change(call: Call, group: network_pb2.PortGroup) -> list[str]:
+def _change(call: Call, group: network_pb2.PortGroup, *, has_ports: bool = False) -> list[str]:
     """Write the settings in the body into ``group``. Returns the fields that it names."""
     body, paths = call.body, []
     if body.integer("vxlanId"):
@@ -191,11 +189,11 @@ def _change(call: Call, group: network_pb2.PortGroup) -> list[str]:
     trunk = group.mode == PortMode.TRUNK
     vlans = body.text("vlanRange") if trunk else body.integer("vlanId")
     if vlans is not None:
-        group.vlans, group.subnet = str(vlans), ""
+        group.vlans, group.subnet = str(vlans), group.subnet if has_ports else ""
         paths += ["vlans", "subnet"]
     elif subnet := body.text("subnetUrn"):
-        group.subnet = call.urns.identity(subnet, "subnets")
-        paths.append("subnet")
+        group.vlans, group.subnet = "", call.urns.identity(subnet, "subnets")
+        paths += ["vlans", "subnet"]
     for key, field in (
         ("isDhcpIsolation", "dhcp_isolation"),
         ("isIpMacBind", "ip_mac_binding"),

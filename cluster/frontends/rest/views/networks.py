@@ -95,7 +95,7 @@ def port_group_view(
 
 def vlan_of(group: network_pb2.PortGroup, subnets: Mapping[str, int]) -> int:
     """Return the VLAN of an access port group; 0 is untagged."""
-    return subnets.get(group.subnet, 0) if group.subnet else int(group.vlans or 0)
+    return int(group.vlans) if group.vlans else subnets.get(group.subnet, 0)
 
 
 def _limits(direction: str, limit: network_pb2.RateLimit) -> dict[str, int | None]:

@@ -27,6 +27,7 @@ from fusion.networks.checks import port_group_violations, security_group_violati
 from fusion.networks.switching.config import DEFAULT_GROUP, PortGroup, SecurityGroup
 from fusion.networks.switching.limits import port_limits
 from fusion.networks.switching.ports import Port
+from fusion.networks.switching.tagging import gateway_vlan_of, tagging_of
 from fusion.networks.vm_cards import cards_of, group_of
 
 
@@ -75,16 +76,20 @@ class DistributedSwitch:
     # Port groups
 
     def put_port_group(self, group: PortGroup, *, replace: bool) -> PortGroup:
-        """Add a port group, or ``replace`` one."""
+        """Add a port group, or ``replace`` one. The gateway doesn't follow it to another VLAN."""
         config = self.configuration.config
         check_existence("port group", group.name, config.port_groups, replace=replace)
         if not group.switch and len(config.switches) == 1:
             group = dataclasses.replace(group, switch=next(iter(config.switches)))
-        refuse(port_group_violations(group, config))
         old = config.port_groups.get(group.name)
-        if old == group:
-            return group
+        vlan = None if old is None else gateway_vlan_of(old, config)
+        group = dataclasses.replace(group, gateway_vlan=vlan)
+        refuse(port_group_violations(group, config))
+        if group.subnet and tagging_of(group, config).carries(config.subnets[group.subnet].vlan):
+            group = dataclasses.replace(group, vlans="")
         if old is not None:
+            if dataclasses.replace(old, gateway_vlan=vlan) == group:
+                return old
             for kept in ("subnet", "switch"):
                 if getattr(old, kept) != getattr(group, kept):
                     self._check_unused(group.name, f"keep its {kept}")

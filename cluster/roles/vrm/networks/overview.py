@@ -18,8 +18,10 @@ from cluster.rpc.masks import check_paths
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.base.names import narrowed
 from fusion.networks.gateway import GATEWAY
+from fusion.networks.switching.config import PortGroup
 from fusion.networks.switching.learning import Location
 from fusion.networks.switching.links import Links
+from fusion.networks.switching.tagging import vlan_problem
 
 #: Columns with an entry for each port group.
 _OF_GROUPS = {"port_groups", "ports", "ports_on", "loads"}
@@ -59,6 +61,12 @@ class Overview:
             mirror.problem = self.switch.mirrors.problem(config.mirrors[mirror.name])
         return response
 
+    def port_group(self, group: PortGroup) -> pb.PortGroup:
+        """Return the message of ``group`` with its problem."""
+        message = networks.port_group_to_message(group)
+        message.problem = vlan_problem(group, self.switch.configuration.config)
+        return message
+
     def failed_uplinks(self) -> list[tuple[str, str]]:
         """Return the uplinks that do not work, by host and network card, as hosts report them."""
         return self.counters.uplinks.failed()
@@ -68,7 +76,7 @@ class Overview:
         ports_of = {name: self.switch.ports.of_group(name) for name in groups if name != GATEWAY}
         loads = self.counters.port_loads(vm for ports in ports_of.values() for vm, _ in ports)
         for name, ports in ports_of.items():
-            response.port_groups.append(networks.port_group_to_message(groups[name]))
+            response.port_groups.append(self.port_group(groups[name]))
             response.ports.append(len(ports))
             response.ports_on.append(sum(vm.host is not None for vm, _ in ports))
             total = response.loads.add()

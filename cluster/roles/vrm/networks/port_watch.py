@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.networks.host_sync import HostSync
-from fusion.health.accounts.causes import WaitCause
+from fusion.health.accounts.causes import TRUNK_KEY, WaitCause
 from fusion.health.accounts.waits import Wait
 from fusion.networks.port_states import PortStates
 from fusion.networks.switching.config import NetworkConfig
@@ -44,19 +46,20 @@ class PortWatch:
 
     def state(self, vm: Vm, port: Port, failed: Uplinks = frozenset()) -> PortState:
         """Return the state of a port as views show it, while the uplinks ``failed`` are down."""
-        return self._state(*self._sync.shown(vm, port), failed)
+        config, port = self._sync.shown(vm, port)
+        return self._states(config, failed).of(port)
 
-    def _state(self, config: NetworkConfig, port: Port, failed: Uplinks = frozenset()) -> PortState:
+    def _states(self, config: NetworkConfig, failed: Uplinks = frozenset()) -> PortStates:
         key = id(config), failed
         if key not in self._cache:
             if len(self._cache) == _CACHED:
                 self._cache.clear()
             self._cache[key] = PortStates(config, failed)
-        return self._cache[key].of(port)
+        return self._cache[key]
 
     def _update(self, vm: Vm) -> None:
         config, ports = self._sync.received(vm)
-        states = tuple(self._state(config, port) for port in ports)
+        states = tuple(map(self._states(config).of, ports))
         before = self._blocked.pop(vm.number, None)
         if any(state.blocks_vm for state in states):
             self._blocked[vm.number] = states
@@ -83,6 +86,9 @@ class PortWatch:
             if vm.works or vm.state is VmState.UNKNOWN:  # on a host that is cut off
                 is_stale = self._sync.is_out_of_sync(vm.host)
                 detail = first.clause + (" on a host that is out of sync" if is_stale else "")
-                waits.append(
-                    Wait(vm.name, WaitCause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail)
-                )
+                wait = Wait(vm.name, WaitCause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail)
+                if first is PortState.VLAN_NOT_CARRIED:
+                    config, ports = self._sync.received(vm)
+                    if ports and (missing := self._states(config).missing_vlan(ports[0])):
+                        wait = replace(wait, detail=missing, other_key=TRUNK_KEY)
+                waits.append(wait)

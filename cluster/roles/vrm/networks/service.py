@@ -21,7 +21,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1 import network_pb2_grpc
 from fusion.networks.switching.ports import Port
-from fusion.networks.switching.tagging import Tagging, tagging_of
+from fusion.networks.switching.tagging import Tagging, tagging_of, vlan_problem
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +72,7 @@ class NetworksService(network_pb2_grpc.NetworksServicer):
     @unary
     async def TracePacket(self, request: pb.TracePacketRequest) -> pb.TracePacketResponse:
         failed = self._parts.overview.failed_uplinks()
-        return tracing.trace(request, self._switch, failed)
+        return tracing.trace(request, self._parts.overview.core, self._switch, failed)
 
     def _statuses(self, ports: Iterable[tuple[Vm, Port]]) -> list[pb.PortStatus]:
         failed = frozenset(self._parts.overview.failed_uplinks())
@@ -99,7 +99,7 @@ class NetworksService(network_pb2_grpc.NetworksServicer):
         message = whole(request, request.port_group, groups, networks.port_group_to_message)
         group = networks.port_group_from_message(message)
         group = self._switch.put_port_group(group, replace=request.replace)
-        return networks.port_group_to_message(group)
+        return self._parts.overview.port_group(group)
 
     @unary
     async def RemovePortGroup(self, request: pb.RemovePortGroupRequest) -> pb.PortGroup:
@@ -122,9 +122,11 @@ class NetworksService(network_pb2_grpc.NetworksServicer):
         subnets = self._switch.configuration.config.subnets
         message = whole(request, request.subnet, subnets, objects.subnet_to_message)
         subnet = objects.subnet_from_message(message)
-        return objects.subnet_to_message(
-            self._parts.topology.put_subnet(subnet, replace=request.replace)
-        )
+        subnet = self._parts.topology.put_subnet(subnet, replace=request.replace)
+        message, config = objects.subnet_to_message(subnet), self._switch.configuration.config
+        groups = (group for group in config.port_groups.values() if group.subnet == subnet.name)
+        message.problem = next(filter(None, (vlan_problem(it, config) for it in groups)), "")
+        return message
 
     @unary
     async def RemoveSubnet(self, request: pb.RemoveSubnetRequest) -> pb.Subnet:

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 import dataclasses
 
-from cluster.roles.vrm.networks.configuration import SUBNET, SWITCH, NetworkConfiguration
+from cluster.roles.vrm.networks.configuration import (
+    PORT_GROUP,
+    SUBNET,
+    SWITCH,
+    NetworkConfiguration,
+)
 from cluster.roles.vrm.networks.mirrors import Mirrors
 from cluster.roles.vrm.networks.ports import Ports
 from cluster.roles.vrm.networks.refusals import check_existence, refuse
@@ -16,6 +21,7 @@ from fusion.networks.checks import name_violations, port_group_violations, subne
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.switch_checks import switch_violations
 from fusion.networks.switching.config import DistributedSwitch, NetworkConfig, Subnet
+from fusion.networks.switching.tagging import gateway_vlan_of
 from fusion.networks.switching.wiring import cards_of
 
 
@@ -45,6 +51,13 @@ class Topology:
         taken = self._ports.addresses_in(subnet.name) if replace else []
         pool = self._ports.addresses.changed(subnet, taken)
         if config.subnets.get(subnet.name) != subnet:
+            # The gateway doesn't follow its port groups to another VLAN.
+            if moved := {
+                name: dataclasses.replace(group, gateway_vlan=gateway_vlan_of(group, config))
+                for name, group in config.port_groups.items()
+                if group.subnet == subnet.name and config.subnets[group.subnet].vlan != subnet.vlan
+            }:
+                self._configuration.put(PORT_GROUP, moved)
             self._configuration.put(SUBNET, {subnet.name: subnet})
             self._ports.addresses.replace(subnet.name, pool)
         return subnet

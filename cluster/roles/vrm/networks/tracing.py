@@ -7,11 +7,13 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.networks.distributed_switch import DistributedSwitch
+from cluster.roles.vrm.networks.trace_faults import apply_faults
 from cluster.rpc import networks
 from cluster.rpc.v1 import network_pb2 as pb
-from fusion.errors import InvalidInput, Refused
+from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.networks.drops import explain_drop
 from fusion.networks.gateway import GATEWAY_PORT, connect, connect_gateway
 from fusion.networks.packet_ways import connect_others, trace_packet
@@ -19,13 +21,14 @@ from fusion.networks.switching.addressing import parse_address
 from fusion.networks.switching.config import NetworkConfig, Protocol
 from fusion.networks.switching.network import Network
 from fusion.networks.switching.ports import Port
-from fusion.networks.switching.trace import Reason, Trace
+from fusion.networks.switching.trace import Trace
 
 #: Source that stands for the clients behind the gateway, and destination for all ports of a VLAN.
 CLIENT, TO_ALL = "client", "broadcast"
 
 _PROTOCOLS = (*networks.PROTOCOLS, Protocol.ARP)
 _HIGHEST_PORT = 65535
+_ADDRESS = re.compile(r"[0-9]+(\.[0-9]+){3}")
 _MAC = re.compile(r"[0-9a-f]{2}(:[0-9a-f]{2}){5}", re.ASCII)
 
 _End = tuple[Vm, Port]
@@ -46,6 +49,7 @@ class _Check(NamedTuple):
 
 def trace(
     request: pb.TracePacketRequest,
+    core: Core,
     switch: DistributedSwitch,
     failed_uplinks: Collection[tuple[str, str]] = (),
 ) -> pb.TracePacketResponse:
@@ -54,8 +58,8 @@ def trace(
     The host at each end checks the packet against its own configuration, and either can drop it.
     """
     protocol, changes = _protocol(request), _changes(request)
-    receiver = None if request.destination == TO_ALL else switch.ports.find(request.destination)
-    sender = None if request.source == CLIENT else switch.ports.find(request.source)
+    receiver = None if request.destination == TO_ALL else _find(switch, request.destination)
+    sender = None if request.source == CLIENT else _find(switch, request.source)
     if sender is not None and receiver is not None and sender[1].name == receiver[1].name:
         raise InvalidInput(
             f"port {sender[1].name} is both source and destination; specify two different ports"
@@ -63,18 +67,26 @@ def trace(
     for config, source, target, only_on in _checks(switch, sender, receiver):
         network = _network(config, failed_uplinks, source, target)
         connect_others(network, _other_ports(switch, config), source, target, request.sender)
+        apply_faults(network, request, core, source.host)
         legs = trace_packet(network, source, target, protocol, request.port, changes=changes)
-        if isinstance(legs, str):
-            response = pb.TracePacketResponse(reason=Reason.NO_ROUTE, sentence=legs)
-        else:
-            response = _message(legs)
+        response = _message(legs)
         if not response.reached:
-            response.dropped = explain_drop(config, source, target, legs, only_on)
+            response.dropped = explain_drop(config, source, target, legs[-1], only_on)
             break
     hosts = {port.host for port in network.ports} if target is None else {source.host, target.host}
     out_of_sync = (host.name for host in switch.sync.out_of_sync())
     response.out_of_sync_hosts.extend(name for name in out_of_sync if name in hosts)
     return response
+
+
+def _find(switch: DistributedSwitch, name: str) -> _End:
+    """Return the port that has ``name`` as its name, its VM's name, or its address."""
+    if not _ADDRESS.fullmatch(name):
+        return switch.ports.find(name)
+    for vm, port in switch.ports.all():
+        if name in port.addresses or name == vm.name:
+            return vm, port
+    raise NotFound(f"no port has the address {name}; 'fusion net port list' shows all addresses")
 
 
 def _checks(switch: DistributedSwitch, sender: _End | None, receiver: _End | None) -> list[_Check]:

@@ -164,7 +164,7 @@ def _vlan(config: NetworkConfig, port: Port) -> int | None:
         return port.vlan
     if group.mode is PortMode.TRUNK:
         return None
-    return config.subnets[group.subnet].vlan if group.subnet else int(group.vlans)
+    return int(group.vlans) if group.vlans else config.subnets[group.subnet].vlan
 
 
 def _admits(config: NetworkConfig, own: Port, peer: Port, port: int, direction: Direction) -> bool:

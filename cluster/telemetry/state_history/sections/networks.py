@@ -8,12 +8,14 @@ from typing import Any
 
 import grpc
 
+from cluster.rpc.faults import fault_message
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from cluster.telemetry.state_history.sections.pace import Pace, refused
 from cluster.telemetry.state_history.sections.section import Channel, Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
+from fusion.chaos.faults.schedule import Fault
 from fusion.networks.switching.port_state import PortState
 
 _SETTINGS = ("switches", "port_groups", "ports", "subnets", "security_groups", "mirrors")
@@ -40,6 +42,8 @@ class Networks:
 
     def __init__(self, channel: Channel) -> None:
         self._networks = NetworksStub(channel)
+        #: Active faults, which the VRM doesn't know.
+        self.faults: Sequence[Fault] = ()
         self._exists: bool | None = None
         self._settings = Pace(soonest=4, latest=30)
         self._loads = Pace(soonest=4, latest=4)
@@ -67,7 +71,7 @@ class Networks:
             if self._loads.is_time(None):
                 await self._read_loads(states.now_s, patch)
             failed = self._failed()
-            if self._ways.is_time((self._known, failed, states.task_changes)):
+            if self._ways.is_time((self._known, failed, states.task_changes, self.faults)):
                 await self._ask(states.now_s, patch)
         except grpc.aio.AioRpcError as error:
             if not refused(error):
@@ -165,6 +169,7 @@ class Networks:
             request = pb.TracePacketRequest(
                 source=source, destination=destination, protocol=protocol, port=port
             )
+            request.faults.extend(map(fault_message, self.faults))
             try:
                 way = await self._networks.TracePacket(request)
             except grpc.aio.AioRpcError as error:

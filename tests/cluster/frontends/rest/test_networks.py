@@ -31,6 +31,10 @@ def test_lists_switches_and_port_groups_with_the_urns_of_network_cards():
         (port,) = (await client.get(f"/vsps?scope={web['urn']}&limit=5&offset=0"))["vsps"]
         assert (port["vmUrn"], port["vmVifMAC"], port["vlanId"]) == (vm["urn"], card["mac"], 10)
         assert (await client.get("/vsps/getVspsCount?vlanId=10"))["vspTotalNum"] == 1
+        for vlan in (200, 10):  # the group keeps its subnet
+            await client.call("PUT", web["uri"], {"vlanId": vlan})
+            changed = await client.get(web["uri"])
+            assert (changed["vlanId"], changed["subnetUrn"]) == (vlan, web["subnetUrn"])
         (group,) = (await client.get("/securitygroups"))["securityGroups"]
         assert [rule["ports"] for rule in group["rules"]] == ["80"]
 
