@@ -38,7 +38,7 @@ def fault_message(fault: Fault) -> pb.FaultSpec:
         to_the_end=fault.to_the_end,
         is_timed=fault.is_timed,
         is_power_cut=fault.is_power_cut,
-        numbers={key.name: getattr(given, key.field) for key in fault.kind.spec.keys},
+        numbers={key.name: getattr(given, key.field) for key in fault.kind.spec.keys if given},
     )
     if isinstance(given, LinkFault):
         message.peers.extend(given.peers)

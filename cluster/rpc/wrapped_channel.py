@@ -6,12 +6,18 @@ from typing import Self
 
 import grpc
 
+from cluster.rpc.large_messages import drops_large
+
 
 class WrappedChannel(grpc.aio.Channel):
     """Connection of the channel ``plain``. Subclasses have the four kinds of calls."""
 
     def __init__(self, plain: grpc.aio.Channel) -> None:
         self._plain = plain
+
+    @property
+    def drops_large(self) -> bool:
+        return drops_large(self._plain)
 
     async def __aenter__(self) -> Self:
         return self

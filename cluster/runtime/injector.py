@@ -47,7 +47,7 @@ def effect_of(fault: Fault) -> str:
     if parameters is None:
         return what
     if not isinstance(parameters, LinkFault):
-        return f"{what} {parameters}"
+        return f"{what} {parameters}".rstrip()
     if len(parameters.peers) > MOST_PEERS:
         parameters = replace(parameters, peers=(f"{len(parameters.peers)} others",))
     return f"{what} {LinkFault.__str__(parameters)}"

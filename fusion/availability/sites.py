@@ -6,6 +6,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
+from fusion.base.packet_loss import tcp_rate_bps
+
 if TYPE_CHECKING:
     from fusion.spec import Datacenter
 
@@ -17,6 +19,11 @@ class LineSpec:
     delay_s: float = 0.005
     bandwidth_bps: float = 1e9
     loss: float = 0.0  # share of lost packets, see fusion.base.packet_loss
+
+    @property
+    def copy_bps(self) -> float:
+        """The rate that copies get, which packet loss can reduce."""
+        return min(self.bandwidth_bps, tcp_rate_bps(self.loss, 2 * self.delay_s))
 
 
 @dataclass(frozen=True, slots=True)

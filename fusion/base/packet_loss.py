@@ -1,28 +1,27 @@
-"""The effect of lost packets on a call, in both worlds.
+"""The effect of lost packets on a connection, in both worlds.
 
-TCP repeats a lost packet, so a small loss only delays a request or its answer. From ``POOR_LOSS``
-on, the model gives no such help: the loss is the share of requests and answers that never arrive.
+TCP retransmits a lost packet, and waits twice as long after each attempt. So any loss delays
+messages, and a call fails only if that exceeds its time limit, or its connection is closed.
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Callable
-
-#: Least loss of a poor link. One packet in a thousand is then lost three times in a row, which
-#: takes longer than etcd's default election timeout of 1 s.
-POOR_LOSS = 0.1
+from itertools import accumulate, repeat
+from operator import mul
 
 #: Time until TCP first repeats a packet, which is the least retransmission timeout of Linux.
 FIRST_TIMEOUT_S = 0.2
 
+#: A connection whose peer is silent for this long is closed.
+KEEPALIVE_S = 15.0
+
 #: The delay of a message that never arrives.
 NEVER_S = math.inf
 
-
-def is_poor_loss(loss: float) -> bool:
-    # Combining the losses of faults rounds: 1 - (1 - 0.1) is less than 0.1.
-    return round(loss, 9) >= POOR_LOSS
+#: Payload of a TCP segment on Ethernet.
+_SEGMENT_BITS = 8 * 1460
 
 
 def draw_loss_delay_s(loss: float, happens: Callable[[float], bool]) -> float:
@@ -30,11 +29,22 @@ def draw_loss_delay_s(loss: float, happens: Callable[[float], bool]) -> float:
 
     ``happens`` draws whether an event of a given probability takes place.
     """
-    if is_poor_loss(loss):
-        return NEVER_S if happens(loss) else 0.0
     delay_s = 0.0
-    timeout_s = FIRST_TIMEOUT_S
     while happens(loss):
-        delay_s += timeout_s
-        timeout_s *= 2
+        delay_s = 2 * delay_s + FIRST_TIMEOUT_S
+        if delay_s > KEEPALIVE_S:
+            return NEVER_S
     return delay_s
+
+
+def worst_loss_delay_s(loss: float, share: float) -> float:
+    """Return the delay that ``share`` of all messages reach or exceed."""
+    chances = accumulate(repeat(loss), mul)  # of one loss, of two in a row, and so on
+    return draw_loss_delay_s(loss, lambda _: next(chances) >= share)
+
+
+def tcp_rate_bps(loss: float, round_trip_s: float) -> float:
+    """Return the rate that ``loss`` leaves to one connection, by the formula of Mathis."""
+    if not (loss and round_trip_s):
+        return math.inf
+    return _SEGMENT_BITS / round_trip_s * math.sqrt(1.5 / loss)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 
 from fusion.chaos.faults.kinds import FailureMode, FaultMechanism, PartyRole
 from fusion.chaos.faults.parameters import DatastoreFill, LinkFault
@@ -75,7 +74,7 @@ def can_freeze(fault: Fault, datacenter: PresentDatacenter) -> bool:
 
 def _over_links(faults: Sequence[Fault], datacenter: Datacenter) -> Iterator[StoragePath]:
     """Yield the paths that ``faults`` impair, whichever nodes and hosts serve while they last."""
-    at_once = [replace(fault, at_s=0.0) for fault in faults]  # flapping begins with a cut
+    at_once = [fault.at_its_worst for fault in faults]
     second_nodes = {pair: nodes[1] for pair, nodes in pairs_of(datacenter).items()}
     links = Reachability(datacenter, at_once)
     after_takeovers = Reachability(datacenter, at_once, active_nodes=second_nodes)

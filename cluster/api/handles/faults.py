@@ -61,7 +61,7 @@ class FaultOptions(TypedDict, total=False):
     rate: float | str
     #: ``clock_offset``: how far the clock is ahead, or behind if negative.
     offset: Duration
-    #: ``late_ports``: time until ports work.
+    #: ``late_ports``: time until ports work; ``switch_down``: how long before its end links are up.
     delay: Duration
     #: ``wrong_vlan``: VLAN of the ports.
     vlan: int

@@ -17,6 +17,7 @@ from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState, running
 from cluster.live.run.site_record import first_site, other_site, site_record, update_site_record
 from cluster.live.run.spare_machine import wait_for_relays
+from fusion.availability.sites import LineSpec
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
@@ -125,9 +126,8 @@ async def _pair_again(run: RunState, other: RunState, *, second: bool) -> None:
         bandwidth_bps=line.bandwidth_bps,
         loss=line.loss,
     )
-    await pair_by_names(
-        RunningSites(connect, None), run.datacenter, other.datacenter, line.bandwidth_bps
-    )
+    copy_bps = LineSpec(line.delay_s, line.bandwidth_bps, line.loss).copy_bps
+    await pair_by_names(RunningSites(connect, None), run.datacenter, other.datacenter, copy_bps)
 
 
 async def _until_protected(run: RunState, groups: set[str]) -> None:

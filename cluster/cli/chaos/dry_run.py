@@ -20,7 +20,7 @@ from cluster.tools.chaos.preflight.expected_targets import (
     expected_intact_links,
     expected_targets,
 )
-from cluster.tools.chaos.report.answer import planes_and_direction
+from cluster.tools.chaos.report.answer import fault_details
 from fusion.chaos.experiment.epilogue import explain_too_long, planned_epilogue_s
 from fusion.chaos.experiment.formatting import format_count
 from fusion.chaos.experiment.selection import Parties
@@ -113,7 +113,7 @@ def _aim_line(expected: ExpectedTargets) -> str:
         some_of = f"{expected.count} of " if expected.count < len(expected.candidates) else ""
         targets = f"{some_of}{names(expected.candidates)}, chosen by their state at the time"
     peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
-    what = f"{fault.kind} on {targets}{peers}{planes_and_direction(fault)}"
+    what = f"{fault.kind} on {targets}{peers}{fault_details(fault)}"
     return f"at {format_duration(fault.at_s)}{lasting}: {what}"
 
 

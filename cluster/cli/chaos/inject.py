@@ -135,7 +135,9 @@ def inject(
     delay: Annotated[
         str | None,
         typer.Option(
-            metavar="5s", help="late_ports: delay before the ports start passing traffic."
+            metavar="5s",
+            help="late_ports: delay before the ports start passing traffic; switch_down: how "
+            "long before the end of the fault its links come up.",
         ),
     ] = None,
     vlan: Annotated[

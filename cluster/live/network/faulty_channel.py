@@ -1,24 +1,27 @@
 """gRPC channel whose calls are subject to the faults of a link.
 
 The effects are those of ``cluster.simulated.network.wires``. Messages on a cut link wait until it
-is healed, and a connection without a response is closed after the keepalive time. A lost call gets
-no response. Latency, limited bandwidth and a small loss delay messages. Loss hits a stream when
-it is opened and when it ends; its messages stay in order. An idle stream does not detect a cut.
+is healed, and a connection without a response is closed after the keepalive time. Latency, limited
+bandwidth and loss delay messages; those of a stream stay in order. An idle stream does not detect a
+cut.
 Time limits are kept by the channel around this one, which cancels late calls.
 """
 
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import suppress
 from typing import Any
 
 import grpc
 
 from cluster.live.network.link_direction import LinkDirection, PeerLink
-from cluster.live.network.links import KEEPALIVE_S, keepalive_timeout
+from cluster.live.network.links import keepalive_timeout
+from cluster.rpc.large_messages import LARGE_REQUESTS, LARGE_RESPONSES
 from cluster.rpc.wrapped_channel import WrappedChannel
-from fusion.base.packet_loss import NEVER_S
+from fusion.base.packet_loss import KEEPALIVE_S, NEVER_S
 
 #: Overhead of a call besides its message, as in ``cluster.simulated.network.wires``.
 FRAMING_BYTES = 200
@@ -41,6 +44,10 @@ class FaultyChannel(WrappedChannel):
         self._link = link
         self._disturbed: grpc.aio.Channel | None = None
 
+    @property
+    def drops_large(self) -> bool:
+        return self._link.out.drops_large or self._link.back.drops_large
+
     async def close(self, grace: float | None = None) -> None:
         await super().close(grace)
         if self._disturbed is not None:
@@ -56,21 +63,21 @@ class FaultyChannel(WrappedChannel):
 
         return call
 
-    def unary_stream(self, *args: Any, **kwargs: Any) -> Any:
-        return self._stream(self._plain.unary_stream(*args, **kwargs))
+    def unary_stream(self, method: str, *args: Any, **kwargs: Any) -> Any:
+        return self._stream(method, self._plain.unary_stream(method, *args, **kwargs))
 
     def stream_unary(self, *args: Any, **kwargs: Any) -> Any:
         return self._plain.stream_unary(*args, **kwargs)  # unused by the protocol
 
-    def stream_stream(self, *args: Any, **kwargs: Any) -> Any:
-        return self._stream(self._plain.stream_stream(*args, **kwargs))
+    def stream_stream(self, method: str, *args: Any, **kwargs: Any) -> Any:
+        return self._stream(method, self._plain.stream_stream(method, *args, **kwargs))
 
-    def _stream(self, plain: Any) -> Any:
+    def _stream(self, method: str, plain: Any) -> Any:
         def call(*request: Any, **options: Any) -> Any:
             opening_delay_s = self._link.out.draw_loss_delay_s()
             if opening_delay_s == NEVER_S:
                 return LostStream(self._link)
-            return FaultyStream(plain(*request, **options), self._link, opening_delay_s)
+            return FaultyStream(plain(*request, **options), self._link, method, opening_delay_s)
 
         return call
 
@@ -90,7 +97,8 @@ class _Interceptor(grpc.aio.UnaryUnaryClientInterceptor):
     async def intercept_unary_unary(
         self, continuation: Any, client_call_details: Any, request: Any
     ) -> Any:
-        await _carry(self._link.out, _size(request), self._link.out.draw_loss_delay_s())
+        method = os.fsdecode(client_call_details.method)  # bytes, in some versions of gRPC
+        await _carry(self._link.out, request, is_large=method in LARGE_REQUESTS)
         if self._link.out.draw_duplicate():
             double = asyncio.create_task(_forgotten(continuation(client_call_details, request)))
             self._doubles.add(double)
@@ -99,7 +107,7 @@ class _Interceptor(grpc.aio.UnaryUnaryClientInterceptor):
         try:
             code = await call.code()  # waits for the end without raising an error
             answer = await call if code is grpc.StatusCode.OK else b""
-            await _carry(self._link.back, _size(answer), self._link.back.draw_loss_delay_s())
+            await _carry(self._link.back, answer, is_large=method in LARGE_RESPONSES)
         except BaseException:
             call.cancel()
             raise
@@ -109,7 +117,8 @@ class _Interceptor(grpc.aio.UnaryUnaryClientInterceptor):
 class FaultyStream:
     """Streaming call over a link; other attributes are those of ``call``."""
 
-    def __init__(self, call: Any, link: PeerLink, opening_delay_s: float) -> None:
+    def __init__(self, call: Any, link: PeerLink, method: str, opening_delay_s: float) -> None:
+        self._method = method
         self._call = call
         self._link = link
         #: Delay by lost packets of the opening, for which the first message has to wait.
@@ -121,16 +130,33 @@ class FaultyStream:
         return getattr(self._call, name)
 
     async def __aiter__(self) -> AsyncIterator[Any]:
-        async for message in self._call:
-            await self._pass(self._link.back, message)
-            yield message
-        await self._end()
+        watch = asyncio.create_task(self._watch()) if self._method in LARGE_RESPONSES else None
+        try:
+            async for message in self._call:
+                await self._pass(self._link.back, message)
+                yield message
+            await self._pass(self._link.back, grpc.aio.EOF)
+        except asyncio.CancelledError:
+            task = asyncio.current_task()
+            if self._failure is None or (task is not None and task.cancelling()):
+                raise
+            raise self._failure from None
+        finally:
+            if watch is not None:
+                watch.cancel()
+
+    async def _watch(self) -> None:
+        """Close the connection if its link keeps dropping the data that it stands for."""
+        with suppress(TimeoutError):
+            while True:
+                await self._link.back.wait_for_mismatch()
+                await self._link.back.wait_until_open(KEEPALIVE_S, lost=False, is_large=True)
+        self._failure = keepalive_timeout()
+        self._call.cancel()
 
     async def read(self) -> Any:
         message = await self._call.read()
         await self._pass(self._link.back, message)
-        if message is grpc.aio.EOF:
-            await self._end()
         return message
 
     async def write(self, message: Any) -> None:
@@ -152,17 +178,11 @@ class FaultyStream:
         """Cancel the call, and the messages that are on the link."""
         return any([self._call.cancel(), *(step.cancel() for step in self._carrying)])
 
-    async def _end(self) -> None:
-        """Wait for the final status, which can be late or lost."""
-        loss_delay_s = self._link.back.draw_loss_delay_s()
-        if loss_delay_s:
-            await self._carried(_carry(self._link.back, 0, loss_delay_s))
-
     async def _pass(self, way: LinkDirection, message: Any) -> None:
-        loss_delay_s = self._opening_delay_s
-        self._opening_delay_s = 0.0
-        if loss_delay_s or not way.healthy:
-            await self._carried(_carry(way, _size(message), loss_delay_s))
+        late_s, self._opening_delay_s = self._opening_delay_s, 0.0
+        if late_s or not way.healthy:
+            large = LARGE_REQUESTS if way is self._link.out else LARGE_RESPONSES
+            await self._carried(_carry(way, message, late_s, is_large=self._method in large))
 
     async def _carried(self, carrying: Awaitable[None]) -> None:
         step = asyncio.ensure_future(carrying)
@@ -180,7 +200,7 @@ class LostStream:
     """Streaming call that never reaches its peer, and fails when its connection is closed."""
 
     def __init__(self, link: PeerLink) -> None:
-        self._end = asyncio.ensure_future(_carry(link.out, 0, NEVER_S))
+        self._end = asyncio.ensure_future(_carry(link.out, b"", NEVER_S))
 
     async def __aiter__(self) -> AsyncIterator[Any]:
         yield await self.read()
@@ -225,13 +245,16 @@ class LostStream:
         raise AssertionError("a lost call always fails")
 
 
-async def _carry(way: LinkDirection, size_bytes: int, loss_delay_s: float) -> None:
+async def _carry(
+    way: LinkDirection, message: Any, late_s: float = 0.0, *, is_large: bool = False
+) -> None:
     """Wait until a message has arrived. Raises ``AioRpcError`` if its connection is closed."""
+    loss_delay_s = late_s + way.draw_loss_delay_s()
     try:
-        await way.wait_until_open(KEEPALIVE_S, lost=loss_delay_s == NEVER_S)
+        await way.wait_until_open(KEEPALIVE_S, lost=loss_delay_s == NEVER_S, is_large=is_large)
     except TimeoutError:
         raise keepalive_timeout() from None
-    await way.transmit(size_bytes + FRAMING_BYTES, loss_delay_s)
+    await way.transmit(_size(message) + FRAMING_BYTES, loss_delay_s)
 
 
 def _size(message: Any) -> int:

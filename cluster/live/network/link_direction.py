@@ -23,15 +23,19 @@ class LinkDirection:
     def __init__(self, rng: np.random.Generator, clock: Clock) -> None:
         self._rng = rng
         self._clock = clock
-        self._open = asyncio.Event()
-        self._open.set()
+        self._is_cut = self.drops_large = False
+        self._changed = asyncio.Event()
         self._effects: tuple[LinkImpairment, ...] = ()
         self._bandwidth = Bandwidth(clock, math.inf)
         self._narrow = False
         self._messages = 0
 
     def set_faults(
-        self, cut: bool, effects: Sequence[LinkImpairment], bandwidth_bps: float
+        self,
+        cut: bool,
+        effects: Sequence[LinkImpairment],
+        bandwidth_bps: float,
+        drops_large: bool = False,
     ) -> None:
         """Set the faults of this direction. Delays of several ``effects`` add up."""
         self._effects = tuple(effects)
@@ -39,14 +43,13 @@ class LinkDirection:
         if narrow or self._narrow:
             self._bandwidth.change(bandwidth_bps / 8.0)
         self._narrow = narrow
-        if cut:
-            self._open.clear()
-        else:
-            self._open.set()
+        self._is_cut, self.drops_large = cut, drops_large
+        self._changed.set()
+        self._changed.clear()
 
     @property
     def healthy(self) -> bool:
-        return not self._effects and not self._narrow and self._open.is_set()
+        return not (self._effects or self._narrow or self._is_cut or self.drops_large)
 
     def draw_loss_delay_s(self) -> float:
         """Draw by how much all losses together delay a message; ``NEVER_S`` if it is dropped."""
@@ -57,13 +60,19 @@ class LinkDirection:
         """Draw whether a call is sent twice."""
         return self._draw(1 - prod(1 - effect.duplication for effect in self._effects))
 
-    async def wait_until_open(self, limit_s: float, *, lost: bool) -> None:
-        """Wait until this direction is not cut; a ``lost`` message waits in vain.
+    async def wait_until_open(self, limit_s: float, *, lost: bool, is_large: bool = False) -> None:
+        """Wait until this direction lets a message pass; a ``lost`` message waits in vain.
 
         Raises ``TimeoutError`` after ``limit_s``.
         """
         async with self._clock.timeout(limit_s):
-            await (asyncio.Event() if lost else self._open).wait()
+            while lost or self._is_cut or (is_large and self.drops_large):
+                await self._changed.wait()
+
+    async def wait_for_mismatch(self) -> None:
+        """Wait until this direction drops large packets."""
+        while not self.drops_large:
+            await self._changed.wait()
 
     async def transmit(self, size_bytes: int, loss_delay_s: float) -> None:
         """Wait for the time that a message of ``size_bytes`` needs."""

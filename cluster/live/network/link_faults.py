@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import islice
 
 from cluster.live.network.affected_parties import affected_parties
 from cluster.live.network.links import ProcessLinks
@@ -12,7 +13,6 @@ from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.timing.clock import LiveClock
 from cluster.runtime.clock import Timer
 from cluster.runtime.hooks import Event
-from fusion.chaos.faults.parameters import Turns
 from fusion.chaos.faults.schedule import Fault
 
 #: Shortest wall time between two updates of flapping links, since clocks differ slightly.
@@ -57,14 +57,14 @@ class LinkFaults:
         self._schedule_turn(now_s)
 
     def _schedule_turn(self, now_s: float) -> None:
-        """Update again at the next turn of a flapping fault, which may precede the next poll."""
+        """Update again at the next turn of a fault, which may precede the next poll."""
         if self._turn is not None:
             self._turn.cancel()
             self._turn = None
         turns_s = [
-            each.fault.at_s + next(each.fault.parameters.turns_s(now_s - each.fault.at_s))
+            each.fault.at_s + after_s
             for each in self._in_force
-            if isinstance(each.fault.parameters, Turns)
+            for after_s in islice(each.fault.turns_s(now_s - each.fault.at_s), 1)
         ]
         if turns_s:
             left_s = min(turns_s) - self._clock.now()

@@ -22,6 +22,7 @@ from fusion.chaos.faults.parameters import (
     LinkFault,
     LinkFlapping,
     LinkImpairment,
+    MtuMismatch,
 )
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.lanes import can_fail
@@ -29,9 +30,6 @@ from fusion.errors import NotFound
 
 if TYPE_CHECKING:
     import numpy as np  # not loaded by the command line
-
-#: A connection without a response for this time is closed (``network.CHANNEL_OPTIONS``).
-KEEPALIVE_S = 15.0
 
 #: Returns all names that lead to the same process as the given one.
 Sharing = Callable[[str], Collection[str]]
@@ -92,7 +90,8 @@ class ProcessLinks:
             is_cut = any(isinstance(fault, LinkCut | LinkFlapping) for fault in found)
             impairments = [fault for fault in found if isinstance(fault, LinkImpairment)]
             limits_bps = [it.bandwidth_bps for it in found if isinstance(it, BandwidthLimit)]
-            way.set_faults(is_cut, impairments, min(limits_bps, default=math.inf))
+            drops_large = any(isinstance(fault, MtuMismatch) for fault in found)
+            way.set_faults(is_cut, impairments, min(limits_bps, default=math.inf), drops_large)
 
     def _effects_of(self, fault: Fault) -> Iterator[_Effect]:
         links = fault.parameters

@@ -55,7 +55,7 @@ class RecordedReachability:
         active_nodes = state.active_nodes if state else {}
         absent_hosts = state.absent_hosts if state else frozenset()
         datacenter = self.topology.read()
-        acting = [fault.acts_at(now_s) for fault in faults]
+        acting = [(it.acts_at(now_s), it.has_links_after(now_s - it.at_s)) for it in faults]
         inputs = (faults, acting, self.topology.version, active_nodes, absent_hosts)
         if inputs == self._inputs:
             return False

@@ -105,6 +105,8 @@ def _on_lane(
     way: Way, bottlenecks: Mapping[Bottleneck, str], delays: Mapping[str, list[tuple[float, float]]]
 ) -> Iterator[str]:
     lane = way.lane
+    if lane.drops_large:
+        yield "meta length > 1400 drop"  # full frames have 1500 bytes
     if lane.loss:
         yield f"{_by_chance(lane.loss)}drop"
     yield from (f"jump {bottlenecks[each]}" for each in way.bottlenecks)

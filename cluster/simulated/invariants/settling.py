@@ -7,7 +7,7 @@ from operator import add
 
 from cluster.rpc.rolling import duration_s as turn_s
 from cluster.rpc.v1.rolling_pb2 import Roll
-from cluster.simulated.network.wires import KEEPALIVE_S
+from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.migration.contention import duration_s
 from fusion.migration.endpoints import Endpoint
 from fusion.migration.forecast import Guest

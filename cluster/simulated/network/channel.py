@@ -319,6 +319,11 @@ class SimulatedChannel(grpc.aio.Channel):
         self._map = -1  # version of the fabric's map for which the route is valid
         self._identity = network.fabric.identity(network.node, plane, peer)
 
+    @property
+    def drops_large(self) -> bool:
+        route = self._network.fabric.route(self._link)
+        return route.out_link.quality.drops_large or route.in_link.quality.drops_large
+
     def exchange(
         self, method: _Method, timeout_s: float | None, metadata: Any, wait_for_ready: bool | None
     ) -> Exchange:

@@ -13,10 +13,11 @@ from typing import TYPE_CHECKING
 
 import grpc
 
+from cluster.rpc.large_messages import LARGE_REQUESTS, LARGE_RESPONSES
 from cluster.simulated.network.inbox import Inbox
-from cluster.simulated.network.wires import KEEPALIVE_S, Lane, LinkKey, Wire
+from cluster.simulated.network.wires import Lane, LinkKey, Wire
 from cluster.simulated.time.party import NO_PARTY, PARTY
-from fusion.base.packet_loss import NEVER_S
+from fusion.base.packet_loss import KEEPALIVE_S, NEVER_S
 
 if TYPE_CHECKING:
     from cluster.simulated.network.fabric import Fabric, Route
@@ -160,12 +161,8 @@ class Exchange:
         if link.clear and not self._route.local:  # the usual case
             wires.travel(link, self._out, self._server_open)
             return
-        quality = link.quality
-        if quality.loss and not self._survives_loss(link, self._out):
-            self._lost()
-            return
         self._client_send()
-        if half_close and quality.duplication and wires.chance(link, quality.duplication):
+        if half_close and wires.chance(link, link.quality.duplication):
             self._duplicate()._client_send()
 
     def _client_send(self) -> None:
@@ -177,9 +174,9 @@ class Exchange:
         duplicate.first, duplicate._half_close = self.first, self._half_close
         return duplicate
 
-    def _lost(self) -> None:
-        """Leave the client without a response, until keepalive ends its connection."""
-        self.loop.call_later(KEEPALIVE_S, self.client_finish, _KEEPALIVE_FAILED, context=NO_PARTY)
+    def _close_both_ends(self) -> None:
+        self._server_reset()
+        self.client_finish(_KEEPALIVE_FAILED)
 
     async def client_write(self, message: bytes) -> None:
         await self.requests.room(len(message))
@@ -308,13 +305,10 @@ class Exchange:
         if self.service is not None:
             self.service.open.pop(self, None)
         wires, link = self._route.wires, self._route.in_link
-        if link.quality.loss and not self._survives_loss(link, self._in):
-            self._lost()
-            return
         if last is not None and wires.cuts:
             last = self.fabric.edge.filter_reply(self, last)
         self._ending, self._ending_message = status, last
-        if link.clear and not self._route.local:  # the usual case
+        if link.clear and not (self._route.local or self._in.is_lost):  # the usual case
             wires.travel(link, self._in, self._client_ending)
         else:
             self._send_in(0 if last is None else len(last), self._client_ending)
@@ -368,27 +362,34 @@ class Exchange:
         """Use this link for requests, and its other direction for responses."""
         self._route = self.fabric.route(outward)
 
-    def _survives_loss(self, link: Wire, lane: Lane) -> bool:
-        """Draw whether the next message of ``lane`` arrives, and delay it if TCP repeats it."""
-        delay_s = self._route.wires.draw_loss_delay_s(link)
-        if delay_s == NEVER_S:
-            return False
-        lane.loss_delay_s = delay_s
-        return True
+    @property
+    def is_stalled(self) -> bool:
+        """Whether a link drops its messages for their size. Pings then wait behind these."""
+        route = self._route
+        if route.out_link.quality.drops_large and self.method in LARGE_REQUESTS:
+            return True
+        return route.in_link.quality.drops_large and self.method in LARGE_RESPONSES
 
     def _send_out(self, size_bytes: int, arrive: Callable[[], None]) -> None:
-        route = self._route
-        if route.local:
-            self.loop.call_soon(arrive, context=NO_PARTY)
-        else:
-            route.wires.send_over(route.out_link, self._out, size_bytes, arrive)
+        self._out.is_large = self.method in LARGE_REQUESTS
+        self._send(self._route.out_link, self._out, size_bytes, arrive)
 
     def _send_in(self, size_bytes: int, arrive: Callable[[], None]) -> None:
-        route = self._route
-        if route.local:
+        self._in.is_large = self.method in LARGE_RESPONSES
+        self._send(self._route.in_link, self._in, size_bytes, arrive)
+
+    def _send(self, link: Wire, lane: Lane, size_bytes: int, arrive: Callable[[], None]) -> None:
+        wires = self._route.wires
+        if self._route.local:
             self.loop.call_soon(arrive, context=NO_PARTY)
-        else:
-            route.wires.send_over(route.in_link, self._in, size_bytes, arrive)
+        elif not lane.is_lost:
+            delay_s = wires.draw_loss_delay_s(link) if link.quality.loss else 0.0
+            if delay_s == NEVER_S:
+                lane.is_lost = True
+                self.loop.call_later(KEEPALIVE_S, self._close_both_ends, context=NO_PARTY)
+            else:
+                lane.loss_delay_s = max(lane.loss_delay_s, delay_s)
+                wires.send_over(link, lane, size_bytes, arrive)
 
     def time_remaining(self) -> float | None:
         return None if self.deadline_s is None else max(0.0, self.deadline_s - self.loop.now_s)

@@ -13,10 +13,11 @@ from cluster.simulated.network.deadlines import Deadlines
 from cluster.simulated.network.edge import Edge
 from cluster.simulated.network.exchange import Exchange
 from cluster.simulated.network.serving import ServedMethods
-from cluster.simulated.network.wires import KEEPALIVE_S, LinkKey, Wire, Wires
+from cluster.simulated.network.wires import LinkKey, Wire, Wires
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.party import NO_PARTY, Party
 from cluster.simulated.time.trace import Trace
+from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.errors import NotFound
 
 if TYPE_CHECKING:
@@ -155,7 +156,9 @@ class Fabric:
         self.calls += 1
         exchange.number = self.calls
         self.open_calls[exchange] = None
-        if (exchange.route.wires.cuts or self.loop.frozen) and self.is_silent(exchange):
+        route = exchange.route
+        are_clear = route.out_link.clear and route.in_link.clear
+        if (not are_clear or self.loop.frozen) and self.is_silent(exchange):
             self._start_keepalive([exchange])
 
     def skip(self, lasting_s: float) -> None:
@@ -193,6 +196,8 @@ class Fabric:
         if route.outward[0] == PORT:
             return False
         if route.wires.is_cut(*route.outward) or route.wires.is_cut(*route.inward):
+            return True
+        if exchange.is_stalled:
             return True
         service = route.services.get(route.target)
         return service is not None and service.party is not None and service.party.frozen

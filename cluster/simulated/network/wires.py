@@ -19,10 +19,6 @@ from cluster.simulated.time.party import NO_PARTY
 from fusion.base import seeds
 from fusion.base.packet_loss import draw_loss_delay_s
 
-#: A connection whose peer is silent for this long is closed, as in the live world
-#: (cluster/live/network/links.py).
-KEEPALIVE_S = 15.0
-
 #: Bytes of a call on the wire besides its message: headers, frames, trailers.
 FRAMING_BYTES = 200
 
@@ -34,7 +30,7 @@ DRAWN_AT_ONCE = 64
 class Quality:
     """One direction of a link. Latency is ``latency_s`` plus an exponential with mean ``jitter_s``.
 
-    ``loss`` delays or drops requests and answers, as ``fusion.base.packet_loss`` describes.
+    ``loss`` delays messages, as ``fusion.base.packet_loss`` describes.
     ``duplication`` is the share of calls whose request arrives twice.
     """
 
@@ -43,6 +39,7 @@ class Quality:
     bandwidth_bps: float = math.inf
     loss: float = 0.0
     duplication: float = 0.0
+    drops_large: bool = False
 
 
 class Lane:
@@ -53,6 +50,10 @@ class Lane:
     flow: Flow | None = None
     #: Time that TCP needs to repeat the lost packets of the next message.
     loss_delay_s = 0.0
+    #: Whether TCP has given up, so that no further message arrives.
+    is_lost = False
+    #: Whether its messages need full frames, see ``cluster.rpc.large_messages``.
+    is_large = False
 
 
 #: Sender, receiver (logical names, each with links of its own) and plane.
@@ -125,11 +126,14 @@ class Wires:
         if link.cuts == 0:
             if link.share is not None:
                 link.share.resume()
-            held, link.held = link.held, deque()
             link.clear = _is_clear(link)
-            for lane, size_bytes, arrive in held:
-                self._carry(link, lane, size_bytes, arrive)
-            self.changed()
+            self._release(link)
+
+    def _release(self, link: Wire) -> None:
+        held, link.held = link.held, deque()
+        for lane, size_bytes, arrive in held:
+            self.send_over(link, lane, size_bytes, arrive)
+        self.changed()
 
     def is_cut(self, source: str, target: str, plane: Plane) -> bool:
         link = self._links.get((source, target, plane))
@@ -138,10 +142,12 @@ class Wires:
     def shape(self, source: str, target: str, plane: Plane, quality: Quality | None) -> None:
         """Set the quality of one link, or (None) reset it to the common one."""
         link = self.link((source, target, plane))
-        link.quality = quality or self._quality
+        before, link.quality = link.quality, quality or self._quality
         link.clear = _is_clear(link)
         if link.share is not None:
             link.share.change(link.quality.bandwidth_bps)
+        if link.quality.drops_large != before.drops_large:
+            self._release(link)
         self.shaped()
 
     def faulty(self, plane: Plane) -> list[Wire]:
@@ -180,7 +186,7 @@ class Wires:
         self, link: Wire, lane: Lane, size_bytes: int, arrive: Callable[[], None]
     ) -> None:
         """Call ``arrive`` when ``size_bytes`` have passed over the link, in the lane's order."""
-        if link.cuts:
+        if link.cuts or (lane.is_large and link.quality.drops_large):
             link.held.append((lane, size_bytes, arrive))
         else:
             self._carry(link, lane, size_bytes, arrive)
@@ -248,5 +254,5 @@ class Wires:
 
 def _is_clear(link: Wire) -> bool:
     quality = link.quality
-    faulty = link.cuts or quality.loss or quality.duplication
+    faulty = link.cuts or quality.loss or quality.duplication or quality.drops_large
     return not faulty and link.share is None and quality.bandwidth_bps == math.inf

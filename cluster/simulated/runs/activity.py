@@ -11,7 +11,6 @@ import math
 from typing import NamedTuple
 
 from cluster.runtime.quiet import SkipConditions
-from cluster.simulated.network.wires import KEEPALIVE_S
 from cluster.simulated.runs.skip_conditions import (
     CHANGES,
     add_conditions_of_roles,
@@ -23,6 +22,7 @@ from cluster.simulated.runs.skip_conditions import (
 )
 from cluster.simulated.world.fingerprints import fingerprint_of_entities, fingerprint_of_silences
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.base.packet_loss import KEEPALIVE_S
 
 
 class Busy(NamedTuple):

@@ -6,7 +6,6 @@ import math
 from collections.abc import Iterable, Iterator
 
 from cluster.runtime.quiet import LEAD, OVERDUE, SkipConditions
-from cluster.simulated.network.wires import KEEPALIVE_S
 from cluster.simulated.time.loop import Timer
 from cluster.simulated.time.party import NO_PARTY, PARTY
 from cluster.simulated.world.skipping import (
@@ -16,6 +15,7 @@ from cluster.simulated.world.skipping import (
     vrm_hangs,
 )
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.chaos.faults.kinds import FailureMode, FaultKind
 from fusion.spec import Datacenter
 

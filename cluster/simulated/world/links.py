@@ -17,6 +17,7 @@ from fusion.chaos.faults.parameters import (
     Direction,
     LinkFault,
     LinkImpairment,
+    MtuMismatch,
 )
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.lanes import SERVICE, Lanes, can_fail
@@ -154,7 +155,7 @@ def _effect(fault: Fault) -> LinkFault:
 
 
 def _cuts(effect: LinkFault) -> bool:
-    return not isinstance(effect, LinkImpairment | BandwidthLimit)
+    return not isinstance(effect, LinkImpairment | BandwidthLimit | MtuMismatch)
 
 
 def _combined(usual: Quality, effects: Sequence[LinkFault]) -> Quality:
@@ -171,4 +172,5 @@ def _combined(usual: Quality, effects: Sequence[LinkFault]) -> Quality:
         duplication=1
         - (1 - usual.duplication) * prod(1 - effect.duplication for effect in impaired),
         bandwidth_bps=min(usual.bandwidth_bps, *narrow) if narrow else usual.bandwidth_bps,
+        drops_large=any(isinstance(effect, MtuMismatch) for effect in effects),
     )

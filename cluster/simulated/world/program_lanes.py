@@ -46,4 +46,5 @@ class WorldLanes:
             latency_s=max(0.0, quality.latency_s - usual.latency_s),
             jitter_s=max(0.0, quality.jitter_s - usual.jitter_s),
             bandwidth_bps=0.0 if math.isinf(quality.bandwidth_bps) else quality.bandwidth_bps,
+            drops_large=quality.drops_large,
         )

@@ -9,7 +9,7 @@ from fusion.chaos.experiment.links import check_links
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import ENDS, FaultKind
-from fusion.chaos.faults.parameters import LinkFault, Parameters
+from fusion.chaos.faults.parameters import LateForwarding, LinkFault, Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
 
@@ -32,6 +32,8 @@ def chosen_fault(
         peers = _peers(parameters.peers, affected, parties)
         parameters = replace(parameters, peers=peers)
         check_links(affected, peers, parameters.planes, parties)
+    if isinstance(parameters, LateForwarding) and parameters.delay_s and not lasts_s:
+        raise Refused(f"{kind} needs a duration, because its delay is the last part of that")
     lasts_s = lasts_s if kind.spec.takes_duration else 0.0
     return Fault(kind, 0.0, lasts_s, affected, parameters, is_timed=kind.spec.is_timed_by(lasts_s))
 

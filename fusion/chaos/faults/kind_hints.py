@@ -31,6 +31,7 @@ _GUESTS = {"vm", "pod", "container", "instance", "process", "service", "app", "d
 _SUBJECTS = (
     ("partition isolation isolate isolated split", ("partition",)),
     ("latency delay", ("slow_link",)),
+    ("mtu jumbo", ("mtu_mismatch",)),
     ("packet", ("lossy_link",)),
     ("switch", ("switch",)),
     ("uplink nic cable", ("uplink", "slow_uplink")),

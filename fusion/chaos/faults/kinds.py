@@ -34,11 +34,13 @@ from fusion.chaos.faults.parameters import (
     FaultParameters,
     Key,
     LateActivation,
+    LateForwarding,
     LinkCut,
     LinkFlapping,
     LinkImpairment,
     LostBandwidth,
     MemoryHog,
+    MtuMismatch,
     NetworkHog,
     StolenCpu,
     UplinkFlapping,
@@ -511,12 +513,12 @@ class FaultKind(StrEnum):
             mode=FailureMode.DEGRADED_NETWORK,
             mechanism=FaultMechanism.LINK,
             words=ConsoleWords(
-                choice="Loses messages",
-                consequence="or receives duplicates",
-                state="losing messages",
+                choice="Loses packets",
+                consequence="retransmissions delay its messages",
+                state="losing packets",
             ),
-            effect="a `loss` below 10 % delays calls; at 10 % or more, that share of calls never "
-            "arrives. `duplication` is the share that arrives twice",
+            effect="links lose the share `loss` of their packets, and retransmissions delay "
+            "messages. `duplication` is the share of calls that arrive twice",
             targets=ENDS,
             parameters=LinkImpairment,
             plan_keys=("loss", "duplication"),
@@ -749,7 +751,12 @@ class FaultKind(StrEnum):
                 state="down",
             ),
             effect="a physical switch fails, along with all uplinks connected to it",
+            details="With `delay`, its links come up that long before the fault ends and it "
+            "forwards again. Hosts fail back to it as soon as they have a link, and lose their "
+            "traffic until then.",
             targets=(PartyRole.PHYSICAL_SWITCH,),
+            parameters=LateForwarding,
+            plan_keys=(),
             needs_switch=True,
         ),
     )
@@ -1008,6 +1015,24 @@ class FaultKind(StrEnum):
             "permanently lost, as are pool volumes with no other up-to-date copy. Random faults "
             "include this kind only if the file names it. See `fusion docs pools`.",
             outlasts_stops=True,
+        ),
+    )
+    MTU_MISMATCH = (
+        "mtu_mismatch",
+        FaultSpec(
+            mode=FailureMode.DEGRADED_NETWORK,
+            mechanism=FaultMechanism.LINK,
+            words=ConsoleWords(
+                choice="Has an MTU mismatch",
+                consequence="heartbeats pass, but migrations and storage I/O stall",
+                state="dropping large packets",
+            ),
+            effect="links drop large packets, as if jumbo frames were enabled at only one end",
+            details="Heartbeats, leases and requests pass, so HA doesn't react. Migrations, FT "
+            "checkpoints, storage I/O and bulk transfers stall.",
+            targets=ENDS,
+            parameters=MtuMismatch,
+            in_plans=False,
         ),
     )
 

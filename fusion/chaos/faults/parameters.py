@@ -100,6 +100,11 @@ class LinkCut(LinkFault):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class MtuMismatch(LinkFault):
+    """Small messages arrive, and large ones don't. See ``cluster.rpc.large_messages``."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class LinkImpairment(LinkFault):
     """Every message is delayed by ``latency_s`` and a random time with the mean ``jitter_s``.
     ``loss`` acts as ``fusion.base.packet_loss`` describes. ``duplication`` is the share of calls
@@ -108,12 +113,18 @@ class LinkImpairment(LinkFault):
 
     latency_s: Annotated[float, SECONDS, "200ms"] = 0.0
     jitter_s: Annotated[float, SECONDS, "100ms"] = 0.0
-    loss: Annotated[float, SHARE, "0.1"] = 0.0
-    duplication: Annotated[float, SHARE, "0.1"] = 0.0
+    loss: Annotated[float, SHARE, "10%"] = 0.0
+    duplication: Annotated[float, SHARE, "10%"] = 0.0
+
+    @property
+    def shares(self) -> list[str]:
+        """Its loss and duplication in percent, since ``loss: 1`` is easily taken for 1 %."""
+        shares = {"loss": self.loss, "duplication": self.duplication}
+        return [f"{name} {100 * share:g} %" for name, share in shares.items() if share]
 
     def __str__(self) -> str:
-        effects = ("latency_s", "jitter_s", "loss", "duplication")
-        found = [f"{name} {getattr(self, name):g}" for name in effects if getattr(self, name)]
+        delays = {"latency_s": self.latency_s, "jitter_s": self.jitter_s}
+        found = [f"{name} {value:g}" for name, value in delays.items() if value] + self.shares
         return f"{LinkFault.__str__(self)} ({', '.join(found)})"
 
 
@@ -128,7 +139,7 @@ class BandwidthLimit(LinkFault):
 
 
 #: Instants of turns are sums, which can be this much too early.
-_TURN_ROUNDING_S = 1e-6
+TURN_ROUNDING_S = 1e-6
 
 #: Cycles in which flapping drifts one way, and the most that each of them adds.
 _SWEEP, _LONGEST_STEP_S = 20, 0.1
@@ -148,7 +159,7 @@ class Turns:
 
     def is_down(self, after_s: float) -> bool:
         """Return whether a period of ``down_s`` lasts ``after_s`` the fault began."""
-        after_s += _TURN_ROUNDING_S
+        after_s += TURN_ROUNDING_S
         return after_s - self._begins_s(self._cycle_at(after_s)) < self.down_s
 
     def turns_s(self, after_s: float = 0.0) -> Iterator[float]:
@@ -217,6 +228,16 @@ class LateActivation:
 
     def __str__(self) -> str:
         return f"(delay_s {self.delay_s:g})"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LateForwarding:
+    """The links of a failed switch are up again for the last ``delay_s`` of its fault."""
+
+    delay_s: Annotated[float, SECONDS, "30s"] = 0.0
+
+    def __str__(self) -> str:
+        return f"(links up {self.delay_s:g} s before it forwards)" if self.delay_s else ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -291,6 +312,7 @@ FaultParameters = (
     | LostBandwidth
     | WrongVlan
     | LateActivation
+    | LateForwarding
 )
 Parameters = FaultParameters | None
 

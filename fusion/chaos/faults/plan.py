@@ -96,7 +96,7 @@ def plan_fields(kind: FaultKind) -> tuple[str, ...]:
 
 def recurrence(kind: FaultKind, values: Mapping[str, Any]) -> Recurrence:
     """Return the statistics of ``kind`` from the values of its ``plan_fields``."""
-    made_of = kind.spec.parameters
+    made_of = None if kind.spec.plan_keys == () else kind.spec.parameters
     names = set() if made_of is None else {"planes", *(key.field for key in kind.spec.keys)}
     own = {name: value for name, value in values.items() if name in names}
     others = {name: value for name, value in values.items() if name not in names}

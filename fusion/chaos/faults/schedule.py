@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+import math
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
 
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import Parameters, Turns
+from fusion.chaos.faults.parameters import TURN_ROUNDING_S, LateForwarding, Parameters, Turns
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,12 +45,35 @@ class Fault:
         """
         return self.kind is FaultKind.HOST_CRASH and self.targets == (host,) and not self.lasts_s
 
+    @property
+    def links_up_s(self) -> float:
+        """Time from its beginning until its switch has links but doesn't forward, or infinity."""
+        late = self.parameters
+        delay_s = late.delay_s if isinstance(late, LateForwarding) else 0.0
+        return max(self.lasts_s - delay_s, 0.0) if delay_s else math.inf
+
+    @property
+    def at_its_worst(self) -> Fault:
+        """The fault with its worst effect at instant 0. Flapping begins with a cut."""
+        return replace(self, at_s=-self.links_up_s if self.links_up_s < math.inf else 0.0)
+
+    def has_links_after(self, after_s: float) -> bool:
+        """Return whether the links of its switch are up, ``after_s`` the fault began."""
+        return after_s + TURN_ROUNDING_S >= self.links_up_s
+
+    def turns_s(self, after_s: float = 0.0) -> Iterator[float]:
+        """Yield the times from its beginning, later than ``after_s``, when its effect changes."""
+        if isinstance(self.parameters, Turns):
+            yield from self.parameters.turns_s(after_s)
+        elif after_s < self.links_up_s < math.inf:
+            yield self.links_up_s
+
     def acts_at(self, now_s: float) -> bool:
         """Return whether it acts at an instant: a flapping one only does while it is down."""
         return not isinstance(self.parameters, Turns) or self.parameters.is_down(now_s - self.at_s)
 
     def __str__(self) -> str:
-        parameters = f" {self.parameters}" if self.parameters is not None else ""
+        parameters = f" {self.parameters or ''}".rstrip()
         period = f"from {self.at_s:g} s for {self.lasts_s:g} s"
         return f"{self.kind} on {', '.join(self.targets)}{parameters}, {period}"
 

@@ -5,8 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
+from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, LinkCut
-from fusion.chaos.faults.uplinks import LinkState, Uplink, uplinks_of
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.uplinks import LinkState, Uplink, link_state, uplinks_of
 from fusion.chaos.splits.lanes import SERVICE
 from fusion.networks.gateway import GATEWAY, top_switches
 from fusion.networks.switching.config import Wiring
@@ -60,10 +62,15 @@ def hosts_cut_off(datacenter: Datacenter, plane: str, failed: Collection[str]) -
     """
     if datacenter.network is None:
         return set()
-    wiring = datacenter.network.wiring
-    shares = {uplink: 0.0 for name, uplink in uplinks_of(datacenter).items() if name in failed}
-    switches_down = tuple(name for name in wiring.physical if name in failed)
-    network = _PhysicalNetwork(wiring, LinkState(shares, switches_down))
+    wiring, uplinks = datacenter.network.wiring, uplinks_of(datacenter)
+    faults = (
+        (Fault(kind, 0.0, 0.0, tuple(name for name in names if name in failed)), 0.0)
+        for kind, names in (
+            (FaultKind.SWITCH_DOWN, wiring.physical),
+            (FaultKind.UPLINK_DOWN, uplinks),
+        )
+    )
+    network = _PhysicalNetwork(wiring, link_state(faults, uplinks, wiring))
     top = set(network.top)
     bonds = bonds_of(datacenter, plane)
     return {nics[0].host for nics in bonds if top.isdisjoint(network.reached_by(nics))}
@@ -98,6 +105,8 @@ class _PhysicalNetwork:
     def reached_by(self, nics: Sequence[Uplink]) -> _Reached:
         """Return the parts that any of ``nics`` reaches."""
         working = [nic for nic in nics if self._state.shares.get(nic, 1.0) > 0]
+        if working and self._to.get(working[0]) in self._state.switches_down:
+            return ()  # a bond uses its first NIC with a link, and can't tell that frames are lost
         parts = (part for nic in working for part in self._part(self._to.get(nic)))
         return tuple(sorted(set(parts)))
 

@@ -13,6 +13,7 @@ from typing import NamedTuple
 from fusion.chaos.faults.kinds import FaultMechanism, PartyRole
 from fusion.chaos.faults.parameters import LateActivation, LostBandwidth, UplinkFlapping
 from fusion.chaos.faults.schedule import Fault
+from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import Wiring
 from fusion.spec import Datacenter
 
@@ -44,9 +45,9 @@ def physical_switches_of(datacenter: Datacenter) -> tuple[str, ...]:
 class LinkState:
     """Uplinks, physical switches and hosts that do not work as they should.
 
-    ``shares`` are those of the bandwidth that uplinks have, 0 without a link. An uplink to a
-    physical switch that failed has no link. Ports of VMs that start or arrive on the hosts in
-    ``delays_s`` work only after that time.
+    ``shares`` are those of the bandwidth that uplinks have, 0 without a link. The
+    ``switches_down`` don't forward, even if uplinks to them have a link. Ports of VMs that start or
+    arrive on the hosts in ``delays_s`` work only after that time.
     """
 
     shares: Mapping[Uplink, float] = field(default_factory=dict)
@@ -60,10 +61,13 @@ def link_state(
     """Return the state under ``faults``, each with the time since it began."""
     shares: dict[Uplink, float] = {}
     switches_down: dict[str, None] = {}
+    without_links: set[str] = set()
     delays_s: dict[str, float] = {}
     for fault, after_s in faults:
         if fault.kind.spec.targets_only(PartyRole.PHYSICAL_SWITCH):
             switches_down.update(dict.fromkeys(fault.targets))
+            if not fault.has_links_after(after_s):
+                without_links.update(fault.targets)
         elif isinstance(fault.parameters, LateActivation):
             for host in fault.targets:
                 delays_s[host] = max(fault.parameters.delay_s, delays_s.get(host, 0.0))
@@ -73,8 +77,10 @@ def link_state(
             for uplink in filter(None, map(uplinks.get, fault.targets)):
                 shares[uplink] = min(share, shares.get(uplink, 1.0))
     for connected in (*wiring.cards, *wiring.hosts) if switches_down else ():
+        # The gateway is a router, which uses a switch only once it forwards.
+        unusable = switches_down if connected.host == GATEWAY else without_links
         for wired in connected.uplinks:
-            if wired.to in switches_down:
+            if wired.to in unusable:
                 shares[Uplink(connected.host, wired.nic)] = 0.0
     return LinkState(
         {uplink: share for uplink, share in shares.items() if share < 1.0},

@@ -13,6 +13,7 @@ from fusion.chaos.faults.parameters import (
     Direction,
     LinkFault,
     LinkImpairment,
+    MtuMismatch,
 )
 from fusion.chaos.faults.schedule import Fault
 from fusion.storage.pool_spec import LOCAL_ROLE
@@ -40,6 +41,7 @@ class Lane:
     latency_s: float = 0.0
     jitter_s: float = 0.0
     bandwidth_bps: float = 0.0
+    drops_large: bool = False  # because of an MTU mismatch
 
 
 def can_fail(source: str, target: str, plane: str) -> bool:
@@ -141,6 +143,8 @@ def _with(lane: Lane, effect: LinkFault) -> Lane:
     if isinstance(effect, BandwidthLimit):
         limits = filter(None, (lane.bandwidth_bps, effect.bandwidth_bps))
         return replace(lane, bandwidth_bps=min(limits))
+    if isinstance(effect, MtuMismatch):
+        return replace(lane, drops_large=True)
     if not isinstance(effect, LinkImpairment):
         return replace(lane, is_cut=True)
     return replace(

@@ -12,6 +12,7 @@ from fusion.chaos.faults.parameters import (
     LinkCut,
     LinkFault,
     LinkImpairment,
+    MtuMismatch,
 )
 from fusion.chaos.faults.party_names import ARBITER
 from fusion.chaos.faults.schedule import Fault
@@ -29,6 +30,7 @@ _KINDS: dict[type[LinkFault], FaultKind] = {
     LinkCut: FaultKind.PARTITION,
     LinkImpairment: FaultKind.SLOW_LINK,
     BandwidthLimit: FaultKind.BANDWIDTH,
+    MtuMismatch: FaultKind.MTU_MISMATCH,
 }
 
 
@@ -163,6 +165,8 @@ def _missing_impairments(
     )
     if impairment != LinkImpairment(direction=direction):
         yield impairment
+    if not own.drops_large and any(lane.drops_large for lane in others):
+        yield MtuMismatch(direction=direction)
     narrowest_bps = min((lane.bandwidth_bps for lane in lanes if lane.bandwidth_bps), default=0.0)
     if narrowest_bps != own.bandwidth_bps:
         yield BandwidthLimit(direction=direction, bandwidth_bps=narrowest_bps)

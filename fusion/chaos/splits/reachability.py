@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence, Set
-from dataclasses import replace
 from functools import cached_property
 
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
@@ -53,7 +52,7 @@ class Reachability:
         datacenter: Datacenter, faults: Iterable[Fault], active_nodes: Mapping[str, str] = {}
     ) -> Reachability:
         """Return the links of ``datacenter`` as launched, while all ``faults`` act at once."""
-        at_once = [replace(fault, at_s=0.0) for fault in faults]  # flapping begins with a cut
+        at_once = [fault.at_its_worst for fault in faults]
         absent = {host.name for host in datacenter.hosts if host.maintenance or not host.start}
         for fault in at_once:
             if fault.kind.spec.stops_target:

@@ -25,6 +25,8 @@ from fusion.networks.vm_cards import cards_of, group_of
 
 #: Faults that take the links of network cards.
 _OF_WIRING = (FaultKind.SWITCH_DOWN, FaultKind.UPLINK_DOWN)
+#: Faults that can drop traffic although a host has a link to a working switch.
+_SILENT = (FaultKind.SWITCH_DOWN, FaultKind.MTU_MISMATCH)
 
 #: Causes that a cut of a plane can lead to, and that stay true then.
 _PLANE_OF = {
@@ -63,7 +65,7 @@ class NetworkFaults:
         its storage is silent.
         """
         if wait.cause in _PLANE_OF and not wait.detail:
-            cuts = self._of_wiring(wait, host, _PLANE_OF[wait.cause])
+            cuts = self._of_wiring(wait, host, _PLANE_OF[wait.cause]) or self._only_suspects(wait)
             return replace(wait, detail=_format(cuts))
         if wait.cause is not WaitCause.HOST_DOWN:
             return wait
@@ -72,7 +74,11 @@ class NetworkFaults:
         if any(host in it.targets and spec_of(it.kind).stops_target for it in during):
             return wait
         partitions = [fault for fault in during if _parts_from_vrm(fault, host)]
-        if cuts := self._of_wiring(wait, host, MANAGEMENT) or partitions:
+        if (
+            cuts := self._of_wiring(wait, host, MANAGEMENT)
+            or partitions
+            or self._only_suspects(wait)
+        ):
             return replace(wait, cause=WaitCause.NO_NETWORK, subject=wait.vm, detail=_format(cuts))
         return wait
 
@@ -125,6 +131,11 @@ class NetworkFaults:
 
     def _during(self, wait: Wait) -> list[InjectedFault]:
         return [it for it in self._facts.faults if it.from_s < wait.to_s and wait.from_s < it.to_s]
+
+    def _only_suspects(self, wait: Wait) -> list[InjectedFault]:
+        """Return the faults during ``wait``, if they all can drop traffic on links that are up."""
+        during = self._during(wait)
+        return during if all(fault.kind in _SILENT for fault in during) else []
 
     def _of_wiring(self, wait: Wait, host: str, plane: str) -> list[InjectedFault]:
         """Return the first faults of switches and uplinks that together cut ``host`` off."""

@@ -167,7 +167,11 @@ class _Walk:
 
     def _physical_switch(self, name: str, frame: _Frame, before: str, after: int) -> None:
         """Follow the frame through a physical switch, from the switch ``before`` or a host."""
-        fabric, known = self._links.fabric, self._known(name, frame)
+        fabric = self._links.fabric
+        if not fabric.works(name):
+            self.trace.stop(Stage.PHYSICAL, name, "isn't forwarding", after, Reason.NO_PATH)
+            return
+        known = self._known(name, frame)
         if known is None:
             after = self.trace.step(
                 Stage.PHYSICAL, name, f"floods {_in(frame.vlan)}", after, frame.vlan

@@ -32,19 +32,18 @@ class Links:
         self._working.clear()
 
     def set_physical_switch(self, name: str, up: bool) -> None:
-        """Record that a physical switch works, or that it failed."""
+        """Record whether a physical switch forwards. Its links are up to ``set_uplink``."""
         self.fabric.set_switch(name, up)
-        self._working.clear()
 
     def working(self, at: Location) -> list[Uplink]:
-        """Return the uplinks that lead to a physical switch that works."""
+        """Return the uplinks that have a link. A host can't tell whether their switch forwards."""
         working = self._working.get(at)
         if working is None:
             host = self._hosts.get(at)
             working = self._working[at] = [
                 uplink
                 for uplink in (host.uplinks if host else ())
-                if (at.host, uplink.nic) not in self._down and self.fabric.works(uplink.to)
+                if (at.host, uplink.nic) not in self._down
             ]
         return working
 

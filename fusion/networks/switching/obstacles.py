@@ -84,6 +84,8 @@ def obstacle(network: Network, source: Port, vlan: int, target: Port) -> tuple[R
 
 def _between(network: Network, here: str, to: str, vlan: int) -> tuple[Reason, str] | None:
     fabric = network.links.fabric
+    if failed := next((name for name in (here, to) if not fabric.works(name)), ""):
+        return Reason.NO_PATH, f"switch {failed} isn't forwarding"
     if not fabric.connected(here, to):
         return Reason.NO_PATH, f"there is no working path between {here} and {to}"
     while here != to:

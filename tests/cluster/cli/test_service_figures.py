@@ -159,8 +159,8 @@ def test_members_that_cannot_reach_each_other_are_no_majority(fusion, file, cuts
 @pytest.mark.parametrize(
     ("kind", "code"),
     [
-        ("lossy_link, loss: 10%", 3),
-        ("lossy_link, loss: 9%", 0),
+        ("lossy_link, loss: 22%", 3),
+        ("lossy_link, loss: 10%", 0),
         ("slow_link, latency: 400ms, jitter: 100ms", 3),
         ("slow_link, latency: 499ms", 0),
     ],
@@ -183,7 +183,7 @@ def test_delays_between_members_add_up(fusion, file):
 
 @pytest.mark.parametrize(("peer", "code"), [("[h2, h3]", 3), ("h4", 0)])
 def test_only_losses_between_members_add_up(fusion, file, peer, code):
-    cuts = ["h1, peers: [h2, h3], loss: 9%", f"h1, peers: {peer}, loss: 2%"]
+    cuts = ["h1, peers: [h2, h3], loss: 21%", f"h1, peers: {peer}, loss: 2%"]
     assert_quorum_verdict(fusion, file, "lossy_link", cuts, takeover=", takeover: 2s", code=code)
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from cluster.live.network import faulty_channel
 from cluster.live.network.fault_watch import FaultWatch
 from cluster.live.network.link_direction import LinkDirection
 from cluster.live.network.links import ProcessLinks
@@ -20,6 +21,7 @@ from cluster.live.network.network import LiveNetwork, NetworkFaults
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.timing.clock import LiveClock
 from cluster.runtime.network import Plane
+from cluster.simulated.network import exchange
 from cluster.simulated.network.fabric import Fabric
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.wires import Quality, Wires
@@ -34,12 +36,13 @@ from fusion.chaos.faults.parameters import (
     LinkCut,
     LinkFault,
     LinkImpairment,
+    MtuMismatch,
 )
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import NotFound
 from tests.support.launches.live_launch import free_address
 from tests.support.rpc.rpc_calls import CASES
-from tests.support.rpc.rpc_stage import NeverBegan, Stage, call, outcome
+from tests.support.rpc.rpc_stage import SERVICE, NeverBegan, Stage, call, outcome
 from tests.support.worlds.virtual_time import allow_handler_errors, in_virtual_time, virtual_loop
 
 BOTH, OUT, IN = Direction.BOTH, Direction.OUT, Direction.IN
@@ -84,6 +87,7 @@ UNDER_FAULTS = {
     "stream lost": Case(lossy(OUT), (b"one",), "unary_stream", limit_s=0.3, arrives=0),
     "stream of both lost": Case(lossy(OUT), (b"one",), "stream_stream", limit_s=0.3, arrives=0),
     "end of a stream lost": Case(lossy(IN), (b"one", b"two"), "unary_stream", 1.0, arrives=2),
+    "small": Case(MtuMismatch(peers=PEERS)),
     "late": Case(LATE),
     "late and refused": Case(LATE, (b"abort",)),
     "late and failed": Case(LATE, (b"raise",)),
@@ -183,6 +187,8 @@ def simulated(case: Case) -> object:
                 wires.cut(*link)
             elif isinstance(fault, BandwidthLimit):
                 wires.shape(*link, Quality(bandwidth_bps=fault.bandwidth_bps))
+            elif isinstance(fault, MtuMismatch):
+                wires.shape(*link, Quality(drops_large=True))
             elif isinstance(fault, LinkImpairment):
                 quality = Quality(
                     latency_s=fault.latency_s, loss=fault.loss, duplication=fault.duplication
@@ -191,7 +197,7 @@ def simulated(case: Case) -> object:
 
         def heal() -> None:
             for link in links:
-                wires.mend(*link)
+                wires.mend(*link) if wires.is_cut(*link) else wires.shape(*link, None)
 
         return loop.run_until_complete(play(stage, case, heal))
 
@@ -201,6 +207,17 @@ def test_calls_under_faults_come_to_the_same_in_both_worlds(name: str, tmp_path:
     case = UNDER_FAULTS[name]
     expected = simulated(case)
     assert asyncio.run(over_tcp(tmp_path, case)) == expected
+
+
+@pytest.mark.parametrize("kind", ["unary_unary", "unary_stream", "stream_stream"])
+@pytest.mark.parametrize("heals", [False, True])
+def test_both_worlds_stall_large_responses(kind, heals, *, tmp_path, monkeypatch):
+    for module in (exchange, faulty_channel):
+        monkeypatch.setattr(module, "LARGE_RESPONSES", {f"/{SERVICE}/{kind}"})
+    limit_s = None if heals else 0.3
+    case = Case(MtuMismatch(peers=PEERS), kind=kind, limit_s=limit_s, heals=heals, arrives=0)
+    for seen, _ in (simulated(case), asyncio.run(over_tcp(tmp_path, case))):
+        assert ("OK" if heals else "DEADLINE_EXCEEDED") in str(seen)
 
 
 @pytest.mark.parametrize("kind", ["unary_unary", "unary_stream", "stream_stream"])

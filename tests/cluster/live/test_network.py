@@ -12,7 +12,6 @@ import pytest
 
 from cluster.live.actors.power import LivePower
 from cluster.live.network import network as live_network
-from cluster.live.network.links import KEEPALIVE_S
 from cluster.live.network.network import CHANNEL_OPTIONS, LiveNetwork
 from cluster.live.network.tls import Tls, from_environment, needed_beyond_this_machine
 from cluster.live.timing.clock import LiveClock
@@ -20,6 +19,7 @@ from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.runtime.parties import GATEWAY
 from cluster.simulated.network import wires
+from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.errors import FusionError, Refused
 from tests.support.launches.live_launch import free_address
 from tests.support.rpc.certificates import certificate

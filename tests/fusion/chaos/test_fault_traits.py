@@ -19,7 +19,7 @@ MODES = {
     FailureMode.NO_SPACE: "full_datastore",
     FailureMode.DISCONNECTION: "partition uplink_down switch_down site_partition",
     FailureMode.DEGRADED_NETWORK: "slow_link lossy_link bandwidth flapping slow_uplink "
-    "uplink_flapping",
+    "uplink_flapping mtu_mismatch",
     FailureMode.EXTRA_LOAD: "load_burst guest_memory_hog guest_network_hog",
     FailureMode.SLOWDOWN: "slow_host late_ports",
     FailureMode.WRONG_SETTING: "clock_offset lost_limits closed_port wrong_vlan blocked_clients",
@@ -29,7 +29,7 @@ MODES = {
 TRAITS = {
     "cuts_links": "partition",
     "of_links_or_uplinks": "partition slow_link lossy_link bandwidth flapping uplink_down "
-    "uplink_flapping slow_uplink switch_down late_ports",
+    "uplink_flapping slow_uplink switch_down late_ports mtu_mismatch",
     "keeps_hosts_off": "host_crash power_off",
     "reboots_hosts": "reboot",
     "hangs_process": "host_hang vrm_hang vrm_node_hang array_hang array_node_hang gateway_hang",

@@ -182,5 +182,5 @@ def test_every_limit_has_a_case():
     """The others are in ``test_shortages.py`` and ``test_unlimited_transfers.py``."""
     assert {limit.__name__ for limit in {*KNOWN_LIMITS} - {*CASES}} == {
         *("free_cpu", "loads_over_narrow_links"),
-        *("copies_over_lossy_line", "migrations_over_poor_links"),
+        "migrations_over_poor_links",
     }

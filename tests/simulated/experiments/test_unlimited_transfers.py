@@ -25,16 +25,16 @@ def test_a_narrow_storage_link(tmp_path, bandwidth, is_said):
     assert is_left_open_by("use no link bandwidth", evidence) == is_said
 
 
-@pytest.mark.parametrize(("loss", "is_said"), [("1%", True), ("0.5%", False)])
-def test_a_lossy_line(tmp_path, loss, is_said):
+@pytest.mark.parametrize(("loss", "verdict"), [("5%", "fail"), ("0.01%", "pass")])
+def test_a_lossy_line_slows_copies_down(tmp_path, loss, verdict):
     sites = {
         "second_site": {"name": "far", "delay": "10ms", "loss": loss},
         "site_groups": [{"name": "all", "vms": "db", "every": "30s"}],
     }
     young = {"that": "copy_age_s <= 1m", "when": "continuous"}
     burst = fault("load_burst", 1, "db", percent=10)
-    evidence = simulate(tmp_path, WRITER | sites, [burst], 40, hypotheses=[young])
-    assert is_left_open_by("real replication gets", evidence) == is_said
+    evidence = simulate(tmp_path, WRITER | sites, [burst], 100, hypotheses=[young])
+    assert evidence.verdict.judgement == verdict
 
 
 @pytest.mark.parametrize(("host", "is_said"), [("h2", True), ("h3", False)])

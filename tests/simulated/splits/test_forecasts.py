@@ -57,7 +57,7 @@ def test_an_added_host_stays_a_peer_in_a_forecast():
 
 def test_a_forecast_says_that_a_quorum_over_poor_links_is_unknown():
     with Datacenter.simulate(lab(MAJORITY)) as dc:
-        [note] = forecast(dc, between("h1 / h2 h3", "lossy_link", loss="20%")).notes
+        [note] = forecast(dc, between("h1 / h2 h3", "lossy_link", loss="30%")).notes
     assert "is unknown" in note
 
 

@@ -27,8 +27,8 @@ SPLITS = {
     "one link": (3, on_service("h1 / h2"), 0, 0),
     "each for itself": (3, on_service("h* / h*"), 40, 0),
     "halves": (4, on_service("h1 h2 / h3 h4"), 40, 0),
-    "loss at the leader": (3, on_service("h1 / h2 h3", "lossy_link", loss="20%"), 0, 40),
-    "loss at a follower": (3, on_service("h2 / h1 h3", "lossy_link", loss="20%"), 0, 0),
+    "loss at the leader": (3, on_service("h1 / h2 h3", "lossy_link", loss="30%"), 0, 40),
+    "loss at a follower": (3, on_service("h2 / h1 h3", "lossy_link", loss="30%"), 0, 0),
     "brief turns": (3, on_service("h* / h*", "flapping", down="300ms", up="700ms"), 12, 0),
     "another plane": (3, between("h* / h*", planes=["migration"]), 0, 0),
 }
@@ -117,6 +117,6 @@ def test_members_count_at_the_site_that_serves_them():
 def test_a_doubted_majority_only_degrades_a_service_that_wants_it():
     shop = {"name": "shop", "needs": [{"all": "v1"}], "wants": [{"service": "etcd"}]}
     with Datacenter.simulate(lab({"services": [*MAJORITY["services"], shop]})) as dc:
-        start(dc, on_service("h1 / h2 h3", "lossy_link", loss="20%"))
+        start(dc, on_service("h1 / h2 h3", "lossy_link", loss="30%"))
         dc.run(5)
         assert [each.state for each in dc.services] == ["unknown", "unknown", "degraded"]

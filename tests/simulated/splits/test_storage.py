@@ -54,7 +54,7 @@ def test_the_downtime_of_each_vm(file, fault, lost_s):
         assert downtimes(dc, [fault]) == about(lost_s)
 
 
-@pytest.mark.parametrize("keys", [{"latency": "1s"}, {"loss": "20%"}], ids=str)
+@pytest.mark.parametrize("keys", [{"latency": "1s"}, {"loss": "49%"}], ids=str)
 def test_poor_links_of_one_host_slow_the_whole_pool(keys):
     with Datacenter.simulate(CEPH) as dc:
         assert min(downtimes(dc, [on_storage("h2 / h1 h3", "slow_link", **keys)])) > 20

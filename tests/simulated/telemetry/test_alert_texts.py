@@ -46,6 +46,7 @@ NAMED = {
     **dict.fromkeys(
         ("uplink_down", "uplink_flapping", "switch_down"), "Uplink eth0 on cna-1 is down"
     ),
+    "mtu_mismatch": "storage san-1 not responding (mtu_mismatch on cna-1)",
     "closed_port": "network fault affecting web-1 (its port is closed)",
     "wrong_vlan": "network fault affecting web-1 (its port is in the wrong VLAN)",
     "blocked_clients": "Security rules are blocking requests to web-1",

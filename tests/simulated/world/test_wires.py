@@ -322,7 +322,7 @@ def test_a_duplicate_is_a_second_delivery_whose_answer_is_dropped(nodes: Nodes) 
 
 
 def test_shares_of_loss_and_duplication_are_as_stated() -> None:
-    nodes = Nodes(Quality(latency_s=0.001, jitter_s=0.0, loss=0.1, duplication=0.2))
+    nodes = Nodes(Quality(latency_s=0.001, jitter_s=0.0, loss=0.5, duplication=0.2))
     nodes.serve("b")
 
     async def play() -> list[tuple[str, float]]:
@@ -331,8 +331,9 @@ def test_shares_of_loss_and_duplication_are_as_stated() -> None:
 
     outcomes = nodes.loop.run_until_complete(play())
     answered = sum(seen == "OK" for seen, _ in outcomes)
-    assert answered / 2000 == pytest.approx(0.9 * 0.9, abs=0.03)  # losses in both directions
-    assert len(nodes.asked) / 2000 == pytest.approx(0.9 * 1.2, abs=0.04)
+    # Within the limit, one direction may lose two packets and the other one: 0.6 s and 0.2 s.
+    assert answered / 2000 == pytest.approx(0.875**2 - 0.125**2, abs=0.03)
+    assert len(nodes.asked) / 2000 == pytest.approx(0.875 * 1.2, abs=0.04)
     nodes.close()
 
 

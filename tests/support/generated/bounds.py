@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Set
 from itertools import permutations
 
-from cluster.simulated.network.wires import KEEPALIVE_S
+from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.settings.services import GroupKind, ServiceGroup

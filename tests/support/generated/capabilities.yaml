@@ -37,7 +37,8 @@ base:
     - {fault: partition, target: $host, planes: !one [[management], [storage], [management, storage]]}
     - &link {fault: partition, target: !one [$host, $host, $host, san-1, vrm], direction: !one [both, both, in, out]}
     - {<<: *link, fault: slow_link, latency: !one [50ms, 400ms, 1500ms], jitter: !one [0s, 200ms]}
-    - {<<: *link, fault: lossy_link, loss: !one [3%, 10%, 50%], duplication: !one [0%, 20%]}
+    - {<<: *link, fault: lossy_link, loss: !one [3%, 30%, 70%], duplication: !one [0%, 20%]}
+    - {<<: *link, fault: mtu_mismatch}
     - {<<: *link, fault: bandwidth, bandwidth: !one [1Mbit/s, 10Mbit/s]}
     - {<<: *link, fault: flapping, down: !one [2s, 6s], up: 5s}
   orders:
@@ -550,7 +551,7 @@ networks:
     - {fault: uplink_down, target: &uplink !one [$host.eth0, $host.eth*]}
     - {fault: uplink_flapping, target: *uplink, down: !one [2s, 6s], up: 5s}
     - {fault: slow_uplink, target: *uplink, percent: 99}
-    - {fault: switch_down, target: !one [r1, r2]}
+    - {fault: switch_down, target: !one [r1, r2], delay: !one [0s, 0s, 10s]}
     - {fault: late_ports, target: "h*", delay: 5s}
     - {fault: closed_port, target: $vm}
     - {fault: wrong_vlan, target: $vm}
@@ -811,7 +812,7 @@ estate-switches:
   file:
     networks: {physical_switches: [{name: r1, racks: [r1, r2]}, {name: r2, racks: [r1, r2], connected_to: [r1]}]}
     hosts: [{name: "*", nics: [{name: eth0, planes: &of-cards [management, storage, migration]}, {name: eth1, planes: *of-cards}, {name: eth2}]}]
-  faults: [{fault: switch_down, target: !one [r1, r2], weight: 4}]
+  faults: [{fault: switch_down, target: !one [r1, r2], delay: !one [0s, 0s, 10s], weight: 4}]
 
 estate-vsan:
   share: 0.02

@@ -75,6 +75,7 @@ FAULTS = (
     "partition HOST",
     "slow_link HOST --latency=20ms",
     "lossy_link HOST --loss=5%",
+    "mtu_mismatch HOST --plane=migration",
     "bandwidth HOST --bandwidth=10Mbit/s",
     "flapping HOST --down=1s --up=5s",
     "uplink_flapping HOST.eth0 --down=1s --up=5s",

@@ -135,14 +135,14 @@ _OPTIONAL_LASTS = (Time, None, COMMON["lasts"][2])
 PARAMETERS = {
     "latency": "Extra delay for each message.",
     "jitter": "Mean random delay added to the latency.",
-    "loss": "Share of calls that never arrive.",
+    "loss": "Share of packets that are lost and have to be retransmitted.",
     "duplication": "Share of calls that arrive twice.",
     "bandwidth": "Bandwidth of each link, in each direction.",
     "down": "How long the link is down in each cycle.",
     "up": "How long the link is up in each cycle.",
     "percent": "Size of the effect, as a percentage.",
     "vlan": "The wrong VLAN that the ports are put in.",
-    "delay": "Time until the ports start working.",
+    "delay": "Time until the ports start working, after their link is up.",
     "rate": "Extra rate at which the guest writes or sends data.",
     "offset": "How far off the clock is.",
 }

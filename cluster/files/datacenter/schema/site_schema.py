@@ -35,7 +35,7 @@ class SecondSite(Entry):
     bandwidth: LinkRate = LineSpec().bandwidth_bps
     """Bandwidth of the site link, shared by all messages going in the same direction."""
     loss: Proportion = 0.0
-    """Packet loss. Below 10 %, it only delays calls, as with the `lossy_link` fault."""
+    """Packet loss. It delays calls, as the `lossy_link` fault does, and slows replication down."""
 
 
 class SiteGroup(Entry):

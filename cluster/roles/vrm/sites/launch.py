@@ -49,7 +49,7 @@ class SiteLaunch:
                     await self.core.clock.sleep(PAUSE * self.core.interval_s)
 
     async def _pair(self, site: SecondSite) -> None:
-        bandwidth_bps = site.line.bandwidth_bps
+        bandwidth_bps = site.line.copy_bps
         if self.log.other is None:
             self.protection.pair(site.datacenter.name, "", bandwidth_bps)
         try:

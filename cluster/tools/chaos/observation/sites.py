@@ -68,7 +68,7 @@ class SecondSiteObserver:
         self._zero_s = dict.fromkeys(self._channels, 0.0)  # beginning of the run, by their clocks
         self._last_event = 0
         self._numbers: dict[str, int] = {}  # highest at which each group was served
-        self._line_bps = datacenter.second_site.line.bandwidth_bps
+        self._line_bps = datacenter.second_site.line.copy_bps
         self._first_numbers: dict[str, int] = {}
         #: Sites that were seen to take a group since the first measurement, or to ask for one.
         self.recovering: set[str] = set()

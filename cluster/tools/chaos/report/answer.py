@@ -35,7 +35,13 @@ from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.shortage_causes import explain_shortages
 from fusion.chaos.experiment.spec import Comparison, PlannedFault
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
+from fusion.chaos.faults.parameters import (
+    PLANES,
+    Direction,
+    LateForwarding,
+    LinkFault,
+    LinkImpairment,
+)
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.words import (
@@ -168,7 +174,7 @@ def format_fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
             text += " (chosen at random)"
         if planned.peers is not None and fault.peers:
             text += f" (peers: {format_names(fault.peers, MOST_NAMED)})"
-        text += planes_and_direction(planned)
+        text += fault_details(planned)
     text += f" at {format_span(fault.began_s)}"
     has_ended = math.isfinite(fault.ended_s) and not fault.to_the_end
     is_timed = planned is not None and planned.is_timed
@@ -178,15 +184,17 @@ def format_fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
     return text
 
 
-def planes_and_direction(fault: PlannedFault) -> str:
-    """Return the planes and the direction of a fault that affects only some of its links."""
+def fault_details(fault: PlannedFault) -> str:
+    """Return the planes, direction and loss of a link fault, or the delay of a switch."""
     links = fault.parameters
+    if isinstance(links, LateForwarding):
+        return f" {links}".rstrip()
     if not isinstance(links, LinkFault):
         return ""
     planes = "" if {*links.planes} >= {*PLANES} else f" (planes: {', '.join(links.planes)})"
-    return planes + (
-        "" if links.direction is Direction.BOTH else f" (direction: {links.direction})"
-    )
+    direction = "" if links.direction is Direction.BOTH else f" (direction: {links.direction})"
+    shares = links.shares if isinstance(links, LinkImpairment) else ()
+    return planes + direction + "".join(f" ({share})" for share in shares)
 
 
 def _other_findings(
@@ -239,7 +247,7 @@ def _is_as_expected(fault: PlannedFault | None) -> bool:
     """Return whether ``fault`` leaves nothing to the seed, and affects all of its links."""
     if fault is None:
         return False
-    return not (fault.targets.count or fault.targets.share or planes_and_direction(fault))
+    return not (fault.targets.count or fault.targets.share or fault_details(fault))
 
 
 def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[Remark]:

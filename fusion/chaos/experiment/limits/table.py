@@ -18,7 +18,6 @@ KNOWN_LIMITS: tuple[Check, ...] = (
     copies.moves_beside_disk_loads,
     copies.early_retry_of_copies,
     unlimited_transfers.loads_over_narrow_links,
-    unlimited_transfers.copies_over_lossy_line,
     unlimited_transfers.migrations_over_poor_links,
     unlimited_transfers.moves_over_poor_links,
 )

@@ -2,47 +2,19 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator
 from itertools import permutations
 
-from fusion.availability.sites import LineSpec
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import ObservedFault, ObservedMigration
 from fusion.chaos.experiment.limits.question import Question
-from fusion.chaos.experiment.line_loads import load_behind
-from fusion.chaos.faults.parameters import BandwidthLimit, LinkImpairment
+from fusion.chaos.faults.parameters import BandwidthLimit, LinkImpairment, MtuMismatch
 from fusion.chaos.splits.lanes import STORAGE
 from fusion.spec import VmSpec
 from fusion.storage.data_copies import ANY_COPYING, move_bytes_s
-from fusion.units import format_percent, format_rate
-
-#: Payload of a TCP segment on Ethernet.
-_SEGMENT_BITS = 8 * 1460
+from fusion.units import format_rate
 
 _OF_MIGRATIONS = ("migrations_moved", "migration_downtime_s", "migration_throttle_share")
-
-
-def tcp_rate_bps(line: LineSpec) -> float:
-    """Return the rate that loss leaves to one TCP connection, by the formula of Mathis."""
-    if not (line.loss and line.delay_s):
-        return math.inf
-    round_trip_s = 2 * line.delay_s
-    return _SEGMENT_BITS / round_trip_s * math.sqrt(1.5 / line.loss)
-
-
-def copies_over_lossy_line(question: Question) -> Iterator[str]:
-    """Yield a clause if the copies behind a condition need more than TCP gets from the line."""
-    load, site = load_behind(question.condition, question.run), question.site
-    if load is None or site.second_site is None:
-        return
-    line = site.second_site.line
-    if load.change_bps > tcp_rate_bps(line):
-        yield (
-            f"with {format_percent(line.loss)} packet loss, real replication gets about "
-            f"{format_rate(tcp_rate_bps(line))} of the site link, and the VMs write "
-            f"{format_rate(load.change_bps)}; set bandwidth to the measured rate"
-        )
 
 
 def loads_over_narrow_links(question: Question) -> Iterator[str]:
@@ -94,11 +66,15 @@ def moves_over_poor_links(question: Question) -> Iterator[str]:
 
 def _slowing_faults(question: Question, plane: str, rate_bps: float) -> list[ObservedFault]:
     """Return the faults on ``plane`` that slow a transfer at ``rate_bps`` down enough to matter."""
-    slowing = {it.name for it in question.faults if _matters(it.parameters, rate_bps, question)}
+    slowing = {
+        it.name for it in question.faults if _matters(it.parameters, plane, rate_bps, question)
+    }
     return [it for it in question.run.faults if it.name in slowing and plane in it.planes]
 
 
-def _matters(parameters: object, rate_bps: float, question: Question) -> bool:
+def _matters(parameters: object, plane: str, rate_bps: float, question: Question) -> bool:
+    if isinstance(parameters, MtuMismatch):
+        return plane == STORAGE  # which copies between datastores don't notice
     if not isinstance(parameters, BandwidthLimit):
         return isinstance(parameters, LinkImpairment) and parameters.loss > 0
     factor = rate_bps / parameters.bandwidth_bps

@@ -41,8 +41,8 @@ UNKNOWN = [(10, "unknown", "a"), (50, "up", "a")]
         (LinkCut, {"direction": Direction.IN}, ELECTION),
         (LinkImpairment, {"loss": 1}, ELECTION),
         (LinkImpairment, {"loss": 0.99}, UNKNOWN),
-        (LinkImpairment, {"loss": 0.1}, UNKNOWN),
-        (LinkImpairment, {"loss": 0.099}, []),
+        (LinkImpairment, {"loss": 0.22}, UNKNOWN),
+        (LinkImpairment, {"loss": 0.21}, []),
         (LinkImpairment, {"latency_s": 0.4, "jitter_s": 0.1}, UNKNOWN),
         (LinkImpairment, {"latency_s": 0.499}, []),
         (BandwidthLimit, {"bandwidth_bps": 64_000}, []),
@@ -70,7 +70,7 @@ def test_a_silent_member_has_no_vote():
 
 
 def test_a_poor_link_matters_once_the_quorum_needs_it():
-    poor = {10: [fault("a", "b", LinkImpairment, loss=0.2)]}
+    poor = {10: [fault("a", "b", LinkImpairment, loss=0.3)]}
     assert course(poor, silent_from={"c": 20}, takeover_s=0) == [(20, "unknown", "")]
 
 

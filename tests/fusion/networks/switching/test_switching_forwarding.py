@@ -102,7 +102,13 @@ def rewired(network: Network) -> None:
         (failed("cna-1 eth0"), "web-2", 80, None, ""),
         (failed("cna-1 eth0", "cna-1 eth1"), "web-2", 80, Reason.NO_UPLINK, "host cna-1 has no"),
         (failed("cna-2 eth0", "cna-2 eth1"), "web-2", 80, Reason.NO_UPLINK, "host cna-2 has no"),
-        (lambda network: network.set_physical_switch("rack-1", False), "web-2", 80, None, ""),
+        (
+            lambda network: network.set_physical_switch("rack-1", False),
+            "web-2",
+            80,
+            Reason.NO_PATH,
+            "switch rack-1 isn't forwarding",
+        ),
         (
             lambda network: network.set_cable("core", "rack-1", False),
             "web-2",

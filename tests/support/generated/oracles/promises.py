@@ -14,7 +14,7 @@ from tests.support.generated.periods import within
 from tests.support.generated.truth import Truth
 
 #: Faults under which any message can be late or lost.
-BY_CHANCE = ("slow_link", "lossy_link", "bandwidth", "flapping")
+BY_CHANCE = ("slow_link", "lossy_link", "bandwidth", "flapping", "mtu_mismatch")
 
 
 #: Heartbeats before the VRM misses a host. Until then, a status can't know of room and queues.
