@@ -17,7 +17,7 @@ export const KINDS = {
   array_crash: { choice: "Crashes", consequence: "its VMs cannot write", state: "crashed", event: "", extent: "target" },
   partition: { choice: "Is cut off", consequence: "becomes unreachable; a host that needs quorum may reset", state: "cut off", event: "", extent: "target" },
   slow_link: { choice: "Has slow links", consequence: "every message takes longer", state: "slow links", event: "", extent: "target" },
-  lossy_link: { choice: "Loses messages", consequence: "or receives duplicates", state: "losing messages", event: "", extent: "target" },
+  lossy_link: { choice: "Loses packets", consequence: "retransmissions delay its messages", state: "losing packets", event: "", extent: "target" },
   guest_crash: { choice: "Crashes", consequence: "its host reacts according to on_guest_fault", state: "crashed", event: "", extent: "target" },
   load_burst: { choice: "Has a CPU load burst", consequence: "up to 100 % of its vCPUs", state: "under load", event: "", extent: "target" },
   vrm_hang: { choice: "Hangs", consequence: "VMs keep running; operators can't make changes until it is back", state: "hung", event: "", extent: "target" },
@@ -48,4 +48,5 @@ export const KINDS = {
   array_node_loss: { choice: "Loses its machine", consequence: "the other array node keeps running", state: "lost its machine", event: "", extent: "target" },
   lost_limits: { choice: "Loses its volume limits", consequence: "until the VRM restores them", state: "lost its limits", event: "", extent: "target" },
   disk_loss: { choice: "Loses its disks", consequence: "volumes without another copy are permanently lost", state: "lost its disks", event: "", extent: "target" },
+  mtu_mismatch: { choice: "Has an MTU mismatch", consequence: "heartbeats pass, but migrations and storage I/O stall", state: "dropping large packets", event: "", extent: "target" },
 };
