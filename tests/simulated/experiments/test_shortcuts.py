@@ -195,7 +195,7 @@ def test_cpu_ready_near_its_limit_is_measured_exactly(margin, is_repeated, tmp_p
 
 
 def test_a_lossy_link_meets_the_messages_of_the_exact_run(tmp_path):
-    lossy = fault("slow_link", 40, lasts=20, loss="20%", planes=["service"])
+    lossy = fault("slow_link", 40, lasts=20, loss="70%", planes=["service"])
     file = write_experiment(tmp_path, SHOP, [lossy], 160)
     exact, short = run_of(file, is_exact=True), run_of(file, is_exact=False)
     assert exact.outcomes["errors"] == short.outcomes["errors"] > 0

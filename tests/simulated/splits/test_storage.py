@@ -54,10 +54,10 @@ def test_the_downtime_of_each_vm(file, fault, lost_s):
         assert downtimes(dc, [fault]) == about(lost_s)
 
 
-@pytest.mark.parametrize("keys", [{"latency": "1s"}, {"loss": "49%"}], ids=str)
-def test_poor_links_of_one_host_slow_the_whole_pool(keys):
+@pytest.mark.parametrize(("keys", "lasts_s"), [({"latency": "1s"}, 40), ({"loss": "49%"}, 160)])
+def test_poor_links_of_one_host_slow_the_whole_pool(keys, lasts_s):
     with Datacenter.simulate(CEPH) as dc:
-        assert min(downtimes(dc, [on_storage("h2 / h1 h3", "slow_link", **keys)])) > 20
+        assert min(downtimes(dc, [on_storage("h2 / h1 h3", "slow_link", **keys)], lasts_s)) > 20
 
 
 def test_lost_entries_are_counted_while_the_clients_are_in_the_room_without_the_array(tmp_path):
