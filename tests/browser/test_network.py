@@ -70,3 +70,19 @@ def test_uplink_bars_are_shares_of_the_link(page: Page, live: LiveDatacenter) ->
         '[...document.querySelectorAll(".uplinks .meter i")].map((i) => parseFloat(i.style.width))'
     )
     assert 0 < max(widths) < 1
+
+
+def test_all_listed_traces_follow_the_network(page: Page, live: LiveDatacenter) -> None:
+    first, second, *_ = live.simulate(lambda: live.world.run(list_ports(live)))
+    page.open(live.url, f"network?from=client&to={first.port.addresses[0]}&port=80")
+    page.shows(f"A client can reach {first.port.addresses[0]}")
+    page.show(f"network?from=client&to={second.vm}&port=81")
+    page.shows(f"reach {second.vm} on port 81")
+    live.fail(FaultKind.HOST_CRASH, first.host)
+    live.wait(1)
+
+    page.until(
+        "a cross on the earlier trace",
+        "[...document.querySelectorAll('.questions button:has(.bad)')]"
+        f".some((it) => it.textContent.includes('{first.port.addresses[0]}'))",
+    )

@@ -10,7 +10,6 @@ from fusion.availability.guest_record.places import with_ends
 from fusion.base.names import some_of
 from fusion.chaos.faults.kinds import FaultKind, spec_of
 from fusion.chaos.faults.shared_planes import hosts_cut_off
-from fusion.chaos.faults.uplinks import uplinks_of
 from fusion.chaos.splits.ends import VRM, pairs_of
 from fusion.chaos.splits.lanes import MANAGEMENT, STORAGE
 from fusion.health.accounts.causes import TRUNK_KEY, WaitCause
@@ -103,7 +102,12 @@ class NetworkFaults:
         config = facts.datacenter.network
         if config is None or not config.wiring.limits_vlans:
             return wait
-        uplinks = [it for name, it in uplinks_of(facts.datacenter).items() if name in failed]
+        uplinks = [
+            (each.host, uplink.nic)
+            for each in config.wiring.hosts
+            for uplink in each.uplinks
+            if uplink.to in failed or f"{each.host}.{uplink.nic}" in failed
+        ]
         states = PortStates(config, uplinks, set(failed).intersection(config.wiring.physical))
         for spec in (vm.spec for vm in facts.datacenter.vms if vm.spec.name == wait.vm):
             group = group_of(next(iter(cards_of(spec).values())))

@@ -17,7 +17,9 @@ from cluster.rpc.v1 import network_pb2 as pb
 from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
 from fusion.fleet.view import FleetView
+from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import NetworkConfig, PortGroup
+from fusion.networks.switching.host_firewall import passes
 from fusion.networks.switching.lookups import Lookup
 from fusion.networks.switching.packet import Packet
 from fusion.networks.switching.ports import Port
@@ -139,6 +141,11 @@ class HostSwitches:
             found = target and self._reachability.from_clients(target, port or SERVICE_PORT)
             self._verdicts[key] = found.reason if found else Reason.PORT_DOWN
         return self._verdicts[key]
+
+    def firewalls_refuse_clients(self) -> bool:
+        """Return whether a firewall keeps clients from these hosts, which share their links."""
+        rules, hosts = self.config.firewalls, self._host_group.specs
+        return bool(rules) and not all(passes(rules, GATEWAY, it.name, "service") for it in hosts)
 
     # Traffic between VMs
 

@@ -28,6 +28,7 @@ _RELEASE_INTERVALS = 3
 
 #: Obstacle of a port that refuses all clients. Other rules may close only the port that is assumed.
 _REFUSES_CLIENTS = "refuses-clients"
+_FIREWALL = "host-firewall"
 
 
 @dataclass(slots=True)
@@ -99,6 +100,8 @@ class GuestRecorder:
         reason = self._switches.why_not(copy.vm, self._client_ports.get(copy.name, SERVICE_PORT))
         if reason is Reason.RULE and self._switches.ports(copy.vm)[0].refuses_clients:
             return _REFUSES_CLIENTS
+        if self._switches.firewalls_refuse_clients():
+            return _FIREWALL
         return reason.value if reason else ""
 
     def _check(self, host: str, number: int) -> None:

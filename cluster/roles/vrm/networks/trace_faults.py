@@ -35,9 +35,11 @@ def apply_faults(network: Network, request: pb.TracePacketRequest, core: Core, o
         is_lost = not request.HasField("power") and host.state is HostState.FAULTY
         if name in down or has_rebooted or is_lost:
             barriers[name] = Reason.HOST_DOWN, f"host {name} is down"
-        elif lanes.between(origin, name).is_cut:
+        elif (lane := lanes.between(origin, name)).is_cut or lane.loss >= 1:
             barriers[name] = Reason.NO_PATH, f"the service network from {origin} to {name} is cut"
-        elif name != origin and not passes(network.config.firewalls, origin, name, SERVICE):
+        elif origin not in (ends := lanes.same_process(name)) and not all(
+            passes(network.config.firewalls, origin, end, SERVICE) for end in ends
+        ):
             barriers[name] = Reason.RULE, f"a host firewall blocks traffic from {origin} to {name}"
     if origin == GATEWAY and GATEWAY in down:
         barriers[GATEWAY] = Reason.HOST_DOWN, "it is down"
