@@ -125,11 +125,11 @@ async def trace(
         rate_bps=0.0 if rate == "" else values.parsed(parse_rate, rate, "--rate"),
     )
     with suppress(FusionError, grpc.aio.AioRpcError, KeyError):  # the VRM may be the only party
+        active = (span for span in await connection.faults.recent() if span.ended_s is None)
+        request.faults.extend(fault_message(span.dated) for span in active)
         log = PowerLogStub(connection.network.channel(BMC, Plane.BMC))
         listing = PowerListRequest(with_power_ons=True)
         request.power.CopyFrom(await log.ListOff(listing, timeout=RECENT_S))
-        active = (span for span in await connection.faults.recent() if span.ended_s is None)
-        request.faults.extend(fault_message(span.dated) for span in active)
     return network_rows.trace_row(
         await connection.call(NetworksStub(connection.channel).TracePacket, request)
     )

@@ -122,6 +122,29 @@ def test_a_trace_has_one_drop_point_at_once(dc, *, step, source, destination, pl
     assert trace.dropped.startswith(f"Dropped at {dropped}")
 
 
+def test_a_trace_ends_at_a_switch_that_has_links_but_does_not_forward() -> None:
+    switches = [it | {"vlans": "0-99"} for it in TWO_SWITCHES["networks"]["physical_switches"]]
+    file = TWO_SWITCHES | {"networks": FILE["networks"] | {"physical_switches": switches}}
+    with Datacenter.simulate(file, seed=1) as dc:
+        dc.run(5)
+        dc.fault("switch_down", "a", duration=20, delay=10)
+        dc.run(9)
+        assert dc.net.trace("web-1", "web-2", port=80).reached
+        dc.run(1.1)
+        for source in ("web-1", "client"):
+            trace = dc.net.trace(source, "web-2", port=80)
+            assert [each for each in trace.steps if each.reason] == [trace.steps[-1]]
+            assert trace.dropped.endswith("switch a isn't forwarding.")
+        dc.run(11)
+        assert dc.net.trace("client", "web-2", port=80).reached
+
+
+def test_a_traced_packet_is_small_enough_for_an_mtu_mismatch(dc) -> None:
+    dc.fault("mtu_mismatch", "h2", planes=["service"])
+    assert not unanswered(dc)
+    assert dc.net.trace("client", "web-2", port=80).reached
+
+
 def test_a_broadcast_skips_a_dead_host(dc) -> None:
     dc.hosts["h2"].crash()
     assert set(dc.net.trace("web-1", "broadcast").ports) == {"gateway", "db.1"}
