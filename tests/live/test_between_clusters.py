@@ -45,7 +45,8 @@ def test_the_vm_ends_in_the_cluster_of_its_host(up: Launched, victim: str) -> No
         targets = ["san-1"] if victim == "array" else []
         up.told("chaos", "inject", f"{victim}_crash", *targets, "--for", "1s")
     else:
-        up.kill(before["host"] if victim == "source" else destination)
+        up.kill(host := before["host"] if victim == "source" else destination)
+        becomes(lambda: up.told("host", "show", host)["state"], "faulty")
     eventually("the VRM responds", lambda: up.fusion("task", "show", task).returncode == 0)
     has_moved = up.fusion("task", "watch", task).returncode == 0
     becomes(lambda: [vm["state"] for vm in up.told("vm", "list")["vms"]], ["running"])
