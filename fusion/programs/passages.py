@@ -49,7 +49,7 @@ class SwitchView:
         self.config = config
         self.links = links
         self._network = network = Network(config)
-        network.fail_links(links)
+        links.apply_to(network)
         connect_gateway(network)
         self._found: dict[tuple[str, str], tuple[Port, Port, Passage | None]] = {}
 

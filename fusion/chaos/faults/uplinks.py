@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from fusion.chaos.faults.kinds import FaultMechanism, PartyRole
 from fusion.chaos.faults.parameters import LateActivation, LostBandwidth, UplinkFlapping
@@ -16,6 +16,9 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import Wiring
 from fusion.spec import Datacenter
+
+if TYPE_CHECKING:
+    from fusion.networks.switching.network import Network
 
 
 class Uplink(NamedTuple):
@@ -53,6 +56,13 @@ class LinkState:
     shares: Mapping[Uplink, float] = field(default_factory=dict)
     switches_down: tuple[str, ...] = ()
     delays_s: Mapping[str, float] = field(default_factory=dict)
+
+    def apply_to(self, network: Network) -> None:
+        """Take the failed uplinks and physical switches of ``network`` down."""
+        for uplink in (it for it, share in self.shares.items() if not share):
+            network.set_uplink(uplink.host, uplink.nic, False)
+        for name in self.switches_down:
+            network.set_physical_switch(name, False)
 
 
 def link_state(

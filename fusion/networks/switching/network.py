@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from fusion.networks.switching.addressing import parse_network
 from fusion.networks.switching.changes import FABRIC, MIRRORS, ROUTING, TRUNKS, Changes, Part
@@ -17,9 +17,6 @@ from fusion.networks.switching.ports import Port, PortTable
 from fusion.networks.switching.security import PortRule, compile_rules
 from fusion.networks.switching.tagging import Tagging, gateway_vlan_of, tagging_of
 from fusion.networks.switching.trace import Reason, Trace
-
-if TYPE_CHECKING:
-    from fusion.chaos.faults.uplinks import LinkState
 
 #: Addresses of clients, a range for documentation (RFC 5737).
 _CLIENTS = "203.0.113.0/24"
@@ -206,13 +203,6 @@ class Network:
         """Record that a physical switch works, or that it failed."""
         self.links.set_physical_switch(name, up)
         self.changes.add(FABRIC)
-
-    def fail_links(self, links: LinkState) -> None:
-        """Record the uplinks and physical switches that faults have taken down."""
-        for uplink in (it for it, share in links.shares.items() if not share):
-            self.set_uplink(uplink.host, uplink.nic, False)
-        for name in links.switches_down:
-            self.set_physical_switch(name, False)
 
     def set_cable(self, one: str, other: str, up: bool) -> None:
         """Record that the cable between two physical switches works, or that it failed."""

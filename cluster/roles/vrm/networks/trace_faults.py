@@ -21,7 +21,7 @@ def apply_faults(network: Network, request: pb.TracePacketRequest, core: Core, o
     datacenter, now_s = core.inventory.datacenter, core.clock.now()
     faults, sharing = [*map(fault_from_message, request.faults)], sharing_of(datacenter)
     ages = [(fault, now_s - fault.at_s) for fault in faults]
-    network.fail_links(link_state(ages, uplinks_of(datacenter), network.config.wiring))
+    link_state(ages, uplinks_of(datacenter), network.config.wiring).apply_to(network)
     down = set(request.power.hosts)
     for fault in (it for it in faults if it.kind.spec.stops_target and it.has_duration):
         for name in fault.targets:
