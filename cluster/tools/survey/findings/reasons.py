@@ -14,7 +14,7 @@ from cluster.tools.survey.analysis.side_effects import lost_voters
 from cluster.tools.survey.findings.pool_reasons import PoolReasons
 from fusion.base.names import format_names, some_of
 from fusion.chaos.faults.kinds import FailureMode, PartyRole
-from fusion.health.accounts.causes import Ending, WaitCause
+from fusion.health.accounts.causes import TRUNK_KEY, Ending, WaitCause
 from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_causes, format_span, format_wait, main_phase
@@ -211,15 +211,14 @@ class Reasons:
         for _, failure in result.case.failures:
             traits = failure.kind.spec
             if reason.sort is Sort.SWITCH and traits.targets_only(PartyRole.PHYSICAL_SWITCH):
-                return Reason(Sort.SWITCH, failure.part.name)
+                return Reason(Sort.SWITCH, failure.part.name, remedy=reason.remedy)
             if reason.sort is Sort.DATASTORE and traits.targets_only(PartyRole.DATASTORE):
                 return Reason(*self._store(failure.part.name))
         host = self._last_host(result, wait.vm)
-        if reason.sort is Sort.OTHER and self._wiring(host) != self._wiring(
-            self._placement[wait.vm]
-        ):
+        is_of_place = reason.sort is Sort.OTHER or wait.key == TRUNK_KEY
+        if is_of_place and self._wiring(host) != self._wiring(self._placement[wait.vm]):
             text = f"{wait.vm} restarts on {host}, which has different switches or uplinks"
-            return Reason(Sort.UNREACHABLE, wait.vm, text)
+            return Reason(Sort.UNREACHABLE, wait.vm, text, remedy=reason.remedy)
         return reason
 
     def _by_cause(self, result: TrialResult, wait: Wait) -> Reason:
