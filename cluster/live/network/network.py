@@ -33,7 +33,7 @@ if TYPE_CHECKING:  # the command line needs none of them
 #: A restarted peer is reconnected within half a second. ``min_reconnect_backoff`` limits the time
 #: for a new connection, including the TLS and HTTP/2 handshakes on a slow link.
 #:
-#: An idle connection is pinged after 6 s and closed 8 s later, within ``links.KEEPALIVE_S``. For
+#: An idle connection is pinged after 6 s and closed 8 s later, within ``KEEPALIVE_S``. For
 #: pings, gRPC uses ``ping_timeout`` only, and by default sends few of them after the second one
 #: without data. ``keepalive_timeout`` is the time in which the peer's kernel has to acknowledge
 #: sent data.

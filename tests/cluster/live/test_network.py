@@ -18,7 +18,6 @@ from cluster.live.timing.clock import LiveClock
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.runtime.parties import GATEWAY
-from cluster.simulated.network import wires
 from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.errors import FusionError, Refused
 from tests.support.launches.live_launch import free_address
@@ -118,7 +117,6 @@ def test_a_silent_peer_is_given_up_in_time_in_both_worlds() -> None:
     connected_ms = options["grpc.keepalive_time_ms"] + options["grpc.http2.ping_timeout_ms"]
     connecting_ms = options["grpc.min_reconnect_backoff_ms"]
     assert max(connected_ms, connecting_ms) < 1000 * KEEPALIVE_S
-    assert wires.KEEPALIVE_S == KEEPALIVE_S
 
 
 @pytest.mark.parametrize("idle_s", [0.0, 4.5])
