@@ -8,7 +8,7 @@ from cluster.roles.vrm.inventory.holds import Hold
 from tests.simulated.bugs.replacing import replaced
 from tests.support.worlds.trial import STORED_PLAN, stored_datacenter
 
-SEEDS = 5
+SEEDS, FIRST = 10, 6
 PLAN, DATACENTER = STORED_PLAN, stored_datacenter
 
 

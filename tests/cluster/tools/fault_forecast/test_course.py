@@ -73,7 +73,7 @@ def test_a_sender_of_one_request_an_hour_does_not_cut_a_forecast_short(keys):
 @pytest.mark.parametrize(
     ("kind", "keys", "share"),
     [
-        pytest.param("lossy_link", {"loss": "30%"}, 0.7, marks=pytest.mark.nightly),
+        pytest.param("lossy_link", {"loss": "80%"}, 0.9, marks=pytest.mark.nightly),
         ("flapping", {"down": "20s", "up": "80s"}, 0.2),
     ],
 )
