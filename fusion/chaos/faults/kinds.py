@@ -751,8 +751,8 @@ class FaultKind(StrEnum):
                 state="down",
             ),
             effect="a physical switch fails, along with all uplinks connected to it",
-            details="With `delay`, its links come up that long before the fault ends and it "
-            "forwards again. Hosts fail back to it as soon as they have a link, and lose their "
+            details="With `delay`, its links come up that long before the fault is healed and "
+            "it forwards again. Hosts return to it as soon as they have a link, and lose their "
             "traffic until then.",
             targets=(PartyRole.PHYSICAL_SWITCH,),
             parameters=LateForwarding,
