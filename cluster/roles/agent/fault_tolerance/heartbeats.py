@@ -9,6 +9,7 @@ import grpc
 
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.rpc.errors import unary
+from cluster.rpc.large_messages import drops_large
 from cluster.rpc.v1 import pairs_pb2 as pb
 from cluster.rpc.v1 import pairs_pb2_grpc
 from cluster.runtime.network import Network, Plane, Stubs
@@ -40,7 +41,8 @@ class PairHeartbeats(pairs_pb2_grpc.PairPeersServicer):
         self._process_of = context.surroundings.process_of
         self._primaries = primaries
         self._standbys = standbys
-        self._stubs = [Stubs(network, pairs_pb2_grpc.PairPeersStub, plane) for plane in PLANES]
+        self._network = network
+        self._stubs = {it: Stubs(network, pairs_pb2_grpc.PairPeersStub, it) for it in PLANES}
         self._running = False
 
     def begin(self) -> None:
@@ -74,24 +76,27 @@ class PairHeartbeats(pairs_pb2_grpc.PairPeersServicer):
                 host = primary.request.copying.destination
                 quiet.setdefault(self._process_of.get(host, host), []).append(primary)
         for process, pairs in quiet.items():
-            for stubs in self._stubs:
-                self._background.start("sending pair heartbeats", self._beat(stubs, process, pairs))
+            for plane in PLANES:
+                self._background.start("sending pair heartbeats", self._beat(plane, process, pairs))
 
-    async def _beat(
-        self, stubs: Stubs[pairs_pb2_grpc.PairPeersStub], process: str, pairs: Sequence[Primary]
-    ) -> None:
+    async def _beat(self, plane: Plane, process: str, pairs: Sequence[Primary]) -> None:
         request = pb.PairBeat(pairs=[pair.request.pair for pair in pairs])
         sent_s = self._clock.now()
         limit_s = CHECKS_PER_TIMEOUT * min(pair.silence.check_s for pair in pairs)
         try:
-            reply = await stubs[process].Beat(request, timeout=limit_s)
+            reply = await self._stubs[plane][process].Beat(request, timeout=limit_s)
         except grpc.aio.AioRpcError:
             return
         known = set(reply.pairs)
+        carries = plane is Plane.MIGRATION and not drops_large(
+            self._network.channel(process, plane)
+        )
         for pair in pairs:
             if pair.request.pair in known:
                 pair.silence.hear(sent_s)
                 pair.note_reached(sent_s)
+                if carries:
+                    pair.carried_s = max(pair.carried_s, sent_s)
 
     @unary
     async def Beat(self, request: pb.PairBeat) -> pb.PairBeat:

@@ -85,6 +85,8 @@ class Primary:
             request.settings.timeout_s, request.settings.timeout_s / CHECKS_PER_TIMEOUT, now_s
         )
         self.beat_s = now_s  # of the last heartbeat
+        #: Last instant at which the migration network was known to carry checkpoints.
+        self.carried_s = now_s
         self._course = PrimaryStateMachine(request.epochs)
         self._gate = OutputGate(self._course, context.clock)
         self._context = context
@@ -161,16 +163,21 @@ class Primary:
         except (PairEnded, StandbySilent) as end:
             self.end(end)
             return
-        if self._has_new_fault() or self.copy.disk_waited_s != self._sent_disk_wait_s:
+        if self._needs_checkpoint() or self.copy.disk_waited_s != self._sent_disk_wait_s:
             self._gate.wanted.set()
         if not self._switches and not self.copy.leased(now_s):
             arrays = " and ".join(self.copy.ended(now_s))
             self.switch(f"host {self.copy.host} has no lease on {arrays}", lacks_storage=True)
 
-    def _has_new_fault(self) -> bool:
-        """Return whether the standby lacks a fault of the guest, which has no output to send it."""
-        faults = self._context.host_group.guest_faults
-        return faults.fault_of(self.copy.host, self.copy.vm) not in (None, self._sent_fault)
+    def _needs_checkpoint(self) -> bool:
+        """Return whether a checkpoint matters although no output waits for it.
+
+        The standby may lack a fault of the guest, or respond only on the management network.
+        """
+        fault = self._context.host_group.guest_faults.fault_of(self.copy.host, self.copy.vm)
+        now_s = self._clock.now()
+        untried_s = now_s - self.silence.lasts_s(now_s) - self.carried_s
+        return fault not in (None, self._sent_fault) or untried_s > self.request.settings.timeout_s
 
     def check_present(self) -> None:
         """Raise ``PairEnded`` unless the guest is still here, and has not booted again.
@@ -229,7 +236,8 @@ class Primary:
         change = self._course.change_to_pair()
         assert change is not None, "the standby has the only checkpoint"
         await self._request(change)
-        self.silence.hear(self._clock.now())
+        self.carried_s = self._clock.now()
+        self.silence.hear(self.carried_s)
         stream.allow_silence(timeout_s)
         with self._keeping:
             await self._keep(stream)
@@ -273,7 +281,7 @@ class Primary:
         interval_s, seed = self.request.settings.interval_s, self.request.copying.seed
         while True:
             idle_s = self._clock.now()
-            while not (self._gate.awaited or self._switches or self._has_new_fault()):
+            while not (self._gate.awaited or self._switches or self._needs_checkpoint()):
                 await self._gate.wanted.wait()
             idle_s = self._clock.now() - idle_s
             expected_s = self._pauses.expected.interval_s
@@ -320,7 +328,7 @@ class Primary:
         sent_s = self._clock.now()
         await stream.send_checkpoint(number, state)
         self.note_reached(sent_s)
-        now_s = self._clock.now()
+        now_s = self.carried_s = self._clock.now()
         self.silence.hear(now_s)
         self._course.acknowledge(number)
         self._gate.release()
