@@ -15,9 +15,9 @@ class MigrationSlots:
         self._of_cluster: Counter[str] = Counter()
 
     def take(self, cluster: str, source: str, destination: str, joined: str = "") -> None:
-        """Count a migration of a VM in ``cluster``, also in another one that is ``joined``."""
+        """Count a migration. One between clusters also takes a slot of the ``joined`` cluster."""
         self._of_host.update((source, destination))
-        self._of_cluster.update((cluster, joined))
+        self._of_cluster.update(filter(None, (cluster, joined)))
 
     def why_full(self, cluster: ClusterSpec, *hosts: str) -> str:
         """Return the slot for which a migration between ``hosts`` has to wait; empty if none."""

@@ -82,7 +82,7 @@ def _with_own_vms(state: Datacenter, cluster: ClusterSpec) -> ClusterSpec:
         return tuple(vm for vm in vms if vm in own or is_pattern(vm))
 
     rules = (replace(it, vms=kept(it.vms)) for it in cluster.rules)
-    exceptions = (replace(it, vms=kept(it.vms)) for it in cluster.balancing.exceptions)
+    exceptions = tuple(it for it in cluster.balancing.exceptions if kept((it.vms,)))
     return replace(
         cluster,
         rules=tuple(
@@ -90,7 +90,7 @@ def _with_own_vms(state: Datacenter, cluster: ClusterSpec) -> ClusterSpec:
             for it in rules
             if len(it.vms) >= (1 if it.hosts else 2) or any(map(is_pattern, it.vms))
         ),
-        balancing=replace(cluster.balancing, exceptions=tuple(it for it in exceptions if it.vms)),
+        balancing=replace(cluster.balancing, exceptions=exceptions),
     )
 
 

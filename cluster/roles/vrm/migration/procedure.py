@@ -273,9 +273,21 @@ class MigrationProcedure:
                 if progress.phase == agent_pb2.MIGRATION_PHASE_MOVED:
                     return _Outcome(_End.MOVED, migration.epoch_there)
                 if progress.phase == agent_pb2.MIGRATION_PHASE_STAYED:
-                    reason = with_obstacle(progress.reason, progress.obstacle)
-                    return _Outcome(_End.STAYED, progress.epoch, reason)
+                    reason = await self._why_stayed(migration, progress)
+                    is_lost = self._is_source_lost(migration)
+                    return None if is_lost else _Outcome(_End.STAYED, progress.epoch, reason)
         return None
+
+    async def _why_stayed(self, migration: Migration, progress: agent_pb2.MigrationProgress) -> str:
+        """Return the reason of the source, which can't tell a dead destination from a dead link."""
+        if not progress.obstacle and migration.task.mode != CANCELLING:
+            try:
+                await self.agents.client.cancel_migration(migration.target, migration)
+            except AgentUnavailable:
+                return f"host {migration.target.name} isn't responding"
+            except FusionError:
+                pass  # a refusal is a response too
+        return with_obstacle(progress.reason, progress.obstacle)
 
     def _apply_progress(self, migration: Migration, progress: agent_pb2.MigrationProgress) -> None:
         migration.progress = progress
