@@ -6,7 +6,14 @@ import math
 from collections.abc import Sequence, Set
 from dataclasses import dataclass, field
 
-from fusion.chaos.faults.kinds import FailureMode, FaultMechanism, FaultSpec, PartyRole, spec_of
+from fusion.chaos.faults.kinds import (
+    FailureMode,
+    FaultKind,
+    FaultMechanism,
+    FaultSpec,
+    PartyRole,
+    spec_of,
+)
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.spans import FaultSpan
 
@@ -50,9 +57,10 @@ class InjectedFault:
         return of_network and (not self.planes or "service" in self.planes)
 
     @property
-    def is_intermittent(self) -> bool:
-        """Whether some requests pass, so that it can lead to many short silences."""
-        return spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
+    def can_act_late(self) -> bool:
+        """Whether a silence can begin long after it: some requests pass, or links come up early."""
+        is_intermittent = spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
+        return is_intermittent or self.kind == FaultKind.SWITCH_DOWN
 
 
 def _is_severe(spec: FaultSpec) -> bool:

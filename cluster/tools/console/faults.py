@@ -166,6 +166,10 @@ class FaultRequests:
             self._table.read(self._spans, patch)
             self._spans = {name: span for name, span in self._spans.items() if name in active}
 
+    def active(self) -> list[Fault]:
+        """Return the faults that the last ``read`` has found."""
+        return [span.fault for span in self._spans.values()]
+
     async def _end_as_recorded(self, spans: Sequence[FaultSpan]) -> None:
         """Give ``spans`` the ends that ``status`` reads, so that both have the same accounts."""
         recorded = map(InjectedFault.of, await self._service.recent())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -25,6 +25,7 @@ from cluster.tools.console.broadcast import (
     packed,
     record,
 )
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 
 log = Logger(__name__)
@@ -53,6 +54,7 @@ class LiveState:
         dashboards: Callable[[], dict[str, str]] | None = None,
         programs: Callable[[float, Patch], Awaitable[None]] | None = None,
         publish: Callable[[OutageFigures], None] | None = None,
+        faults: Callable[[], Sequence[Fault]] = tuple,
     ) -> None:
         """``beside`` adds tables that do not come from the VRM.
 
@@ -60,7 +62,7 @@ class LiveState:
         ``time_facts`` returns the speed of time, and why it stands still. ``dashboards`` returns
         the addresses to which the name of a host or VM is appended, while Grafana runs.
         ``programs`` adds the tables of real programs to the sample of an instant. ``publish`` gets
-        the sums of all accounts whenever they change.
+        the sums of all accounts whenever they change. ``faults`` returns the active ones.
         """
         self._about = about
         self._recorder = recorder
@@ -68,6 +70,7 @@ class LiveState:
         self._beside = beside
         self._programs = programs
         self._publish = publish
+        self._faults = faults
         self._without_power = without_power
         self._time_facts = time_facts
         self._facts = {"time": time_facts, "dashboards": dashboards}
@@ -96,7 +99,7 @@ class LiveState:
         stands_still = self._time_facts is not None and now_s == self._sampled_s
         if stands_still and not self.pages.number:
             return
-        sample = await self._recorder.take_sample(now_s)
+        sample = await self._recorder.take_sample(now_s, self._faults())
         if self._beside:
             await self._beside(sample.patch)
         if self._programs:

@@ -99,6 +99,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
         dashboards=None if place.public else lambda: dashboards(run),
         programs=ProgramTables(folder).read,
         publish=partial(_publish, folder),
+        faults=faults.active,
     )
     first = login.read(folder)
     users = LoggedIn(

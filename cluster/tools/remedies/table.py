@@ -217,7 +217,7 @@ _NEXT_ADVICE: Mapping[Sort, str] = {
     Sort.NO_ROOM: "add memory or a host",
     Sort.UPLINK: "keep a host's uplinks from failing together: use separate NICs",
     Sort.SWITCH: "keep the redundant paths from failing together: give the switches separate "
-    "power, and update one at a time",
+    "power, update one at a time, and keep links down until their switch forwards",
 }
 
 

@@ -24,8 +24,6 @@ from fusion.networks.vm_cards import cards_of, group_of
 
 #: Faults that take the links of network cards.
 _OF_WIRING = (FaultKind.SWITCH_DOWN, FaultKind.UPLINK_DOWN)
-#: Faults that can drop traffic although a host has a link to a working switch.
-_SILENT = (FaultKind.SWITCH_DOWN, FaultKind.MTU_MISMATCH)
 
 #: Causes that a cut of a plane can lead to, and that stay true then.
 _PLANE_OF = {
@@ -64,7 +62,8 @@ class NetworkFaults:
         its storage is silent.
         """
         if wait.cause in _PLANE_OF and not wait.detail:
-            cuts = self._of_wiring(wait, host, _PLANE_OF[wait.cause]) or self._only_suspects(wait)
+            plane = _PLANE_OF[wait.cause]
+            cuts = self._of_wiring(wait, host, plane) or self._only_suspects(wait, plane)
             return replace(wait, detail=_format(cuts))
         if wait.cause is not WaitCause.HOST_DOWN:
             return wait
@@ -76,7 +75,7 @@ class NetworkFaults:
         if (
             cuts := self._of_wiring(wait, host, MANAGEMENT)
             or partitions
-            or self._only_suspects(wait)
+            or self._only_suspects(wait, MANAGEMENT)
         ):
             return replace(wait, cause=WaitCause.NO_NETWORK, subject=wait.vm, detail=_format(cuts))
         return wait
@@ -98,7 +97,10 @@ class NetworkFaults:
         Its VM has been silent since ``from_s``.
         """
         facts, at_s = self._facts, max(wait.from_s, from_s)
-        failed = [name for it in facts.faults if it.from_s <= at_s < it.to_s for name in it.targets]
+        in_force = (it for it in facts.faults if it.from_s <= at_s < it.to_s)
+        failed = [
+            name for it in in_force if it.kind != FaultKind.SLOW_UPLINK for name in it.targets
+        ]
         config = facts.datacenter.network
         if config is None or not config.wiring.limits_vlans:
             return wait
@@ -136,10 +138,15 @@ class NetworkFaults:
     def _during(self, wait: Wait) -> list[InjectedFault]:
         return [it for it in self._facts.faults if it.from_s < wait.to_s and wait.from_s < it.to_s]
 
-    def _only_suspects(self, wait: Wait) -> list[InjectedFault]:
-        """Return the faults during ``wait``, if they all can drop traffic on links that are up."""
+    def _only_suspects(self, wait: Wait, plane: str) -> list[InjectedFault]:
+        """Return the faults during ``wait``, if all can stall ``plane`` on links that are up."""
         during = self._during(wait)
-        return during if all(fault.kind in _SILENT for fault in during) else []
+
+        def can_stall(fault: InjectedFault) -> bool:
+            stalls_data = fault.kind == FaultKind.MTU_MISMATCH and STORAGE in fault.planes
+            return fault.kind == FaultKind.SWITCH_DOWN or (stalls_data and plane == STORAGE)
+
+        return during if all(map(can_stall, during)) else []
 
     def _of_wiring(self, wait: Wait, host: str, plane: str) -> list[InjectedFault]:
         """Return the first faults of switches and uplinks that together cut ``host`` off."""

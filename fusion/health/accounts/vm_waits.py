@@ -174,11 +174,12 @@ class VmWaits:
             last = replace(last, due_s=stopped_s, then=(guest_boot(spec),))
         return [*earlier, last]
 
-    def _ha_plan(self, vm: str) -> RestartPlan | None:
+    def _ha_plan(self, vm: str, at_s: float = math.inf) -> RestartPlan | None:
         """Return the plan by which HA restarts a VM of the file; None if it does not."""
         if (spec := self._specs.get(vm)) is None:
             return None
-        places = self._facts.places.get(vm)  # it may have migrated to another cluster
+        # It may have migrated to another cluster.
+        places = [place for place in self._facts.places.get(vm, ()) if place.from_s <= at_s]
         cluster = self._cluster_of.get(places[-1].host if places else "", spec.cluster)
         plan = restart_plan(spec, self._clusters[cluster], self._facts.datacenter)
         return plan.alone() if plan.starter is Starter.HA else None
@@ -195,7 +196,7 @@ class VmWaits:
             if wait.cause is WaitCause.VRM_DOWN:
                 end_s = min(wait.to_s, self._facts.now_s)
                 lost = [it for it in losses if it.from_s - slack_s <= end_s <= it.to_s + slack_s]
-                if lost and (spec is None or self._ha_plan(silence.vm)):
+                if lost and (spec is None or self._ha_plan(silence.vm, silence.from_s)):
                     # The VRM dates its absence from its last record, which can be much earlier.
                     from_s = max(wait.from_s, min(it.from_s for it in lost))
                     found.append(replace(wait, vm=silence.vm, from_s=min(from_s, end_s)))
@@ -295,10 +296,10 @@ class VmWaits:
             ended_together = not silence.is_open and abs(fault.to_s - silence.to_s) <= slack_s
             is_direct = not names.isdisjoint(fault.targets)
             is_direct |= self._network_faults.has_delayed_ports(fault, silence.vm, silence.to_s)
-            covers = fault.from_s <= silence.from_s and silence.to_s <= fault.to_s
-            fits = (
-                began_together or ended_together or is_direct or (covers and fault.is_intermittent)
-            )
+            until_s = min(silence.to_s, self._facts.now_s - slack_s)
+            covers = fault.from_s <= silence.from_s and until_s <= fault.to_s
+            fits = began_together or ended_together or is_direct
+            fits |= covers and fault.can_act_late
             if fault.disturbs_requests and fits and silence.overlaps(fault):
                 fitting.append(fault)
         if not fitting:

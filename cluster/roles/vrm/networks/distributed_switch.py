@@ -82,7 +82,8 @@ class DistributedSwitch:
         if not group.switch and len(config.switches) == 1:
             group = dataclasses.replace(group, switch=next(iter(config.switches)))
         old = config.port_groups.get(group.name)
-        vlan = None if old is None else gateway_vlan_of(old, config)
+        # Only a group without ports can change its subnet, and then it is as good as new.
+        vlan = gateway_vlan_of(old, config) if old and old.subnet == group.subnet else None
         group = dataclasses.replace(group, gateway_vlan=vlan)
         refuse(port_group_violations(group, config))
         if group.subnet and tagging_of(group, config).carries(config.subnets[group.subnet].vlan):
