@@ -12,6 +12,7 @@ from fusion.chaos.faults.kinds import ENDS, FaultKind
 from fusion.chaos.faults.parameters import LateForwarding, LinkFault, Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
+from fusion.units import format_duration
 
 
 def chosen_fault(
@@ -32,10 +33,20 @@ def chosen_fault(
         peers = _peers(parameters.peers, affected, parties)
         parameters = replace(parameters, peers=peers)
         check_links(affected, peers, parameters.planes, parties)
-    if isinstance(parameters, LateForwarding) and parameters.delay_s and not lasts_s:
-        raise Refused(f"{kind} needs a duration, because its delay is the last part of that")
+    if why := why_too_short(kind, parameters, lasts_s):
+        raise Refused(why)
     lasts_s = lasts_s if kind.spec.takes_duration else 0.0
     return Fault(kind, 0.0, lasts_s, affected, parameters, is_timed=kind.spec.is_timed_by(lasts_s))
+
+
+def why_too_short(kind: FaultKind, parameters: Parameters, lasts_s: float) -> str:
+    """Return a sentence if ``lasts_s``, which is 0 for no set end, has no room for the delay."""
+    if not isinstance(parameters, LateForwarding) or parameters.delay_s <= lasts_s:
+        return ""
+    delay = format_duration(parameters.delay_s)
+    return (
+        f"{kind} needs a duration of at least {delay}, because its delay is the last part of that"
+    )
 
 
 def check_switch(kind: FaultKind, parties: Parties) -> None:

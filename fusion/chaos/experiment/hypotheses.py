@@ -58,6 +58,8 @@ def unsteady_hypotheses(experiment: Experiment, before: Sequence[Measurement]) -
     """Return the hypotheses that do not hold at the first fault, by the measurements ``before`` it.
     Later ones are ignored. A hypothesis without a value does not hold.
     """
+    if not (experiment.has_faults or experiment.orders):
+        return []  # normal operation is the question, and no precondition
     first_s = min((fault.at_s for fault in experiment.faults), default=0.0)
     early = [sample for sample in before if sample.at_s <= first_s] or list(before[:1])
     return [
@@ -206,6 +208,9 @@ def _found(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) ->
             return _at_last(hypothesis, samples or run.samples[:1])
         case When.END | When.EDGE:
             found = _at_last(hypothesis, run.samples)
+            if hypothesis.when is When.EDGE and not faults and not found.failed:
+                first = _at_last(hypothesis, run.samples[:1])
+                found = first if first.failed else found
         case When.CONTINUOUS:
             found = _throughout(hypothesis, run.samples)
         case When.ON_CHAOS:

@@ -24,6 +24,7 @@ from fusion.chaos.experiment.missing_requests import parties_of
 from fusion.chaos.experiment.shortages import Pressure, Resource, Shortage
 from fusion.chaos.experiment.spec import Condition, Hypothesis
 from fusion.chaos.faults.kinds import FailureMode, FaultKind, spec_of
+from fusion.hosts.states import HostState
 from fusion.units import format_mhz, format_percent
 
 #: Gauges of the CPU load of hosts.
@@ -43,6 +44,10 @@ _FULL_SHARE = 0.95
 
 #: Time for which loads are reported later than the answers that they delay.
 _REPORT_DELAY_S = 5.0
+
+#: States of hosts whose VMs may be running without reports, and of all hosts that can have VMs.
+_CUT_OFF = (HostState.DISCONNECTED, HostState.ISOLATED)
+_OF_HOSTS = (HostState.NORMAL, *_CUT_OFF)
 
 _SUBJECTS = {
     Resource.HOST_CPU: "host {} was",
@@ -181,13 +186,24 @@ def why_load_is_unproved(condition: Condition, run: Run, value: float) -> str:
         return ""
     unmeasured = (pair for pair in pairwise(run.samples) if "hosts_on" not in pair[0].values)
     unmeasured_s = sum(after.at_s - sample.at_s for sample, after in unmeasured)
+    if condition.figure == LONGEST_OVERLOAD:
+        return _why_overload_is_unproved(condition, run, unmeasured_s)
     share = unmeasured_s / run.lasted_s
-    at_worst = value * (1.0 - share) + share
-    if condition.figure == LONGEST_OVERLOAD:  # a gap may join two overloads
-        periods_s = defaultdict[str, float](float)
-        for shortage in run.shortages:
-            periods_s[shortage.worst.name] += shortage.host_overload_s
-        at_worst = max(periods_s.values(), default=0.0) + unmeasured_s
-    if not unmeasured_s or condition.holds(at_worst):
+    if condition.holds(value * (1.0 - share) + share):
         return ""
     return f"the VRM reported no loads for {format_seconds(unmeasured_s)}"
+
+
+def _why_overload_is_unproved(condition: Condition, run: Run, without_vrm_s: float) -> str:
+    """Return a clause on a host whose unreported time could have joined its overloads."""
+    stopping = [fault for fault in run.faults if spec_of(fault.kind).stops_target]
+    unreported_s = {span.entity: without_vrm_s for span in run.states if span.state in _OF_HOSTS}
+    for span in run.states:
+        faults = (it for it in stopping if it.began_s <= span.from_s <= it.ended_s)
+        if span.state in _CUT_OFF and not any(span.entity in it.targets for it in faults):
+            unreported_s[span.entity] += span.to_s - span.from_s
+    for host, gap_s in unreported_s.items():
+        overloads_s = sum(it.host_overload_s for it in run.shortages if it.worst.name == host)
+        if gap_s and not condition.holds(gap_s + overloads_s):
+            return f"host {host}'s load wasn't reported for {format_seconds(gap_s)}"
+    return ""

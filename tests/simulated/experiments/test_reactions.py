@@ -55,11 +55,32 @@ def test_an_overload_lasts_until_drs_has_moved_a_vm(tmp_path):
     assert "host h1 was overloaded from" in answer_of(evidence).text()
 
 
-def test_an_overload_is_unproved_while_no_vrm_reports_loads(tmp_path):
-    faults = [BURST | {"lasts": 20}, fault("vrm_hang", 8, None, lasts=8)]
+@pytest.mark.parametrize(
+    "silence",
+    [
+        fault("vrm_hang", 8, None, lasts=8),
+        fault("partition", 8, peers="vrm", planes=["management"], lasts=12),
+    ],
+)
+def test_an_overload_is_unproved_while_no_loads_are_reported(tmp_path, silence):
+    faults = [BURST | {"lasts": 20}, silence]
     limits = ["longest_overload_s <= 15s"]
     evidence = simulate(tmp_path, hot_spot("manual"), faults, 30, expectations=limits)
     assert judgements(evidence) == ["inconclusive"]
+
+
+@pytest.mark.parametrize("when", ["edge", "continuous", "start"])
+def test_a_hypothesis_on_normal_operation_can_fail(tmp_path, when):
+    evidence = simulate(tmp_path, {}, [], 4, hypotheses=[{"that": "hosts_on <= 2", "when": when}])
+    assert evidence.verdict.judgement == "fail"
+
+
+@pytest.mark.parametrize("kind", ["mtu_mismatch", "partition"])
+def test_a_vm_without_clients_loses_its_standby_with_the_migration_network(tmp_path, kind):
+    faults = [fault(kind, 2, planes=["migration"]), fault("host_crash", 10)]
+    datacenter = db_with(fault_tolerance=True)
+    evidence = simulate(tmp_path, datacenter, faults, 16, expectations=["downtime_s <= 3s"])
+    assert evidence.verdict.judgement == "fail"
 
 
 def test_normal_operation_shows_the_spread_of_the_ft_delay(tmp_path):

@@ -3,7 +3,11 @@
 import pytest
 
 from cluster import Datacenter, Refused
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.report.answer import answer_of
+from fusion.errors import InvalidInput
 from tests.support.availability.splits import lab
+from tests.support.experiments.lab_experiments import fault, simulate, write_experiment
 
 SWITCHES = [
     {"name": "a", "racks": ["room"]},
@@ -18,7 +22,7 @@ def redundant(*planes):
 
 @pytest.mark.parametrize(
     ("switch", "delay", "lost_s"),
-    [("a", "0s", 0), ("a", "12s", 12), ("a", "1h", 30), ("b", "12s", 0)],
+    [("a", "0s", 0), ("a", "12s", 12), ("a", "30s", 30), ("b", "12s", 0)],
 )
 def test_hosts_fail_back_to_their_first_switch_too_early(switch, delay, lost_s):
     with Datacenter.simulate(redundant()) as dc:
@@ -45,3 +49,17 @@ def test_a_forecast_has_the_outage():
 def test_a_delay_needs_a_duration():
     with Datacenter.simulate(redundant()) as dc, pytest.raises(Refused, match="needs a duration"):
         dc.fault("switch_down", "a", delay="10s")
+
+
+@pytest.mark.parametrize("lasts", [{}, {"lasts": 5}])
+def test_an_experiment_refuses_a_delay_that_does_not_fit(tmp_path, lasts):
+    faults = [fault("switch_down", 2, "a", delay=10, **lasts)]
+    with pytest.raises(InvalidInput, match="needs a duration of at least 10s"):
+        load(write_experiment(tmp_path, redundant(), faults, 30))
+
+
+def test_an_outage_that_ends_with_the_experiment_needs_no_operator(tmp_path):
+    faults = [fault("switch_down", 2, "a", delay=6, lasts=10)]
+    evidence = simulate(tmp_path, redundant(), faults, 12, expectations=["downtime_s <= 20s"])
+    assert evidence.verdict.judgement == "inconclusive"
+    assert "recover automatically" not in answer_of(evidence).text()

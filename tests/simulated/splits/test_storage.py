@@ -22,12 +22,12 @@ SPLITS = {
     "the witness decides": (
         lab(ARRAY_PAIR),
         between("h2 san-1-b arbiter / h1 h3 san-1-a"),
-        [40, 3, 40],
+        [40, 15, 40],
     ),
     "the same without peers": (
         lab(ARRAY_PAIR),
         between("h2 san-1-b arbiter", planes=["management", "storage"]),
-        [40, 3, 40],
+        [40, 15, 40],
     ),
     "the standby node": (lab(ARRAY_PAIR), between("h2 / san-1-b"), [0, 0, 0]),
     "no takeover for hosts": (lab(ARRAY_PAIR), between("h* / san-1-a"), [40, 40, 40]),

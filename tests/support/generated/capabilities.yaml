@@ -551,7 +551,7 @@ networks:
     - {fault: uplink_down, target: &uplink !one [$host.eth0, $host.eth*]}
     - {fault: uplink_flapping, target: *uplink, down: !one [2s, 6s], up: 5s}
     - {fault: slow_uplink, target: *uplink, percent: 99}
-    - {fault: switch_down, target: !one [r1, r2], delay: !one [0s, 0s, 10s]}
+    - {fault: switch_down, target: !one [r1, r2], delay: !one [0s, 0s, 10s], lasts: [12, 25, 40]}
     - {fault: late_ports, target: "h*", delay: 5s}
     - {fault: closed_port, target: $vm}
     - {fault: wrong_vlan, target: $vm}
@@ -812,7 +812,7 @@ estate-switches:
   file:
     networks: {physical_switches: [{name: r1, racks: [r1, r2]}, {name: r2, racks: [r1, r2], connected_to: [r1]}]}
     hosts: [{name: "*", nics: [{name: eth0, planes: &of-cards [management, storage, migration]}, {name: eth1, planes: *of-cards}, {name: eth2}]}]
-  faults: [{fault: switch_down, target: !one [r1, r2], delay: !one [0s, 0s, 10s], weight: 4}]
+  faults: [{fault: switch_down, target: !one [r1, r2], delay: !one [0s, 0s, 10s], lasts: [12, 25, 40], weight: 4}]
 
 estate-vsan:
   share: 0.02

@@ -68,7 +68,7 @@ def _details(fault: Fault) -> str:
     """Return the parameters that are not as usual: ``latency 300ms, on management``."""
     parameters, parts = fault.parameters, []
     for key in fault.kind.spec.keys:
-        value = getattr(parameters, key.field, key.default)
+        value: Any = getattr(parameters, key.field, key.default)
         if value != key.default:
             name = "" if key.name == "percent" else f"{key.name} "
             parts.append(f"{name}{_written(key, value)}")

@@ -15,6 +15,7 @@ from cluster.tools.chaos.file.mistakes import TO_THE_END, without_duration
 from fusion.availability.alarms import ALARMS
 from fusion.availability.services.probed import probe_clients, with_probes
 from fusion.base.names import some_of, suggestion
+from fusion.chaos.experiment.chosen_fault import why_too_short
 from fusion.chaos.experiment.figures import (
     DOWNTIME,
     ERROR_BUDGET_USED,
@@ -214,7 +215,11 @@ def _check_time(fault: PlannedFault, place: str, duration_s: float, mistakes: Mi
             "is after the end of the experiment; use an earlier time or a longer duration",
         )
         return
-    if not fault.has_duration:
+    if why := why_too_short(
+        fault.kind, fault.parameters, 0.0 if fault.to_the_end else fault.lasts_s
+    ):
+        mistakes.add(f"{place}.lasts", why)
+    elif not fault.has_duration:
         if fault.lasts_s:
             mistakes.add(f"{place}.lasts", without_duration(fault.kind))
     elif not fault.lasts_s:

@@ -64,7 +64,7 @@ def _parameters(fault: PlannedFault) -> dict[str, Any]:
         if given.planes != PLANES:
             entry["planes"] = list(given.planes)
     for key in fault.kind.spec.keys:
-        value = getattr(given, key.field, key.default)
+        value: Any = getattr(given, key.field, key.default)
         if value != key.default:
             entry[key.name] = int(value) if value == int(value) else value
     return entry
