@@ -119,8 +119,8 @@ const playback = new Playback(state, go, () => run);
 /** @param {Run | null} found @param {Run | null} [beside] */
 function show(found, beside = null) {
   if (found !== run && found?.replaces) go({ at: null, playing: false, host: null, vm: null, menu: null });
-  const branch = !run && !location.hash && found && beside && branchOf(found, beside);
-  if (branch) Object.assign(state, { view: "runs", at: branch.at }); // their past is the same
+  // Two runs open on their comparison; where one has branched, since their past is the same.
+  if (!run && !location.hash && found && beside) Object.assign(state, { view: "runs", at: branchOf(found, beside)?.at ?? null });
   run = found;
   other = beside;
   draw();

@@ -51,8 +51,8 @@ function worst({ counts, first, last }, width) {
  * @param {Run} run
  * @param {number} now
  */
-export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched = run.about.changes?.[0]?.[0] } = {}) {
-  const { c, width, height } = prepare(canvas), palette = colours(), bottom = height - (height > 45 ? 18 : 5), head = height > 45 ? 20 : 14,
+export function drawStrip(canvas, run, now, { title = "", ceiling = 0, hasAxis = true, branched = run.about.changes?.[0]?.[0] } = {}) {
+  const { c, width, height } = prepare(canvas), palette = colours(), bottom = height - (hasAxis && height > 45 ? 18 : 5), head = height > 45 ? 20 : 14,
     top = head + 4 + drawServices(c, palette, run, width, head, Math.min(LANES, (bottom - head - 12) / LANE | 0), now),
     columns = worst(run, width), present = x(run, width, now), launched = run.about.launch_end ?? Infinity,
     // The boots of the launch are no failure, and must not decide the scale.
@@ -97,13 +97,13 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
     c.fill();
   }
   c.globalAlpha = 1;
-  if (title && height > 70) {
+  if (title && height > 60) {
     c.textAlign = "left";
     c.fillStyle = palette.ink;
     c.font = `600 12px ${palette.font}`;
     c.fillText(title, LEFT + 2, top + 9);
   }
-  if (height > 45) drawAxis(c, palette, run, width, height);
+  if (hasAxis && height > 45) drawAxis(c, palette, run, width, height);
   if (branched != null) drawBranch(c, palette, x(run, width, branched), bottom);
   const at = Math.round(x(run, width, now)) + .5;
   c.strokeStyle = c.fillStyle = palette.ink;

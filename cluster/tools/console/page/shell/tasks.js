@@ -15,7 +15,7 @@ const MOST_ROWS = 50, MOST_TARGETS = 2, MOST_REASONS = 2;
 /** Tasks of one kind share a row if they start within the same period of this many seconds. */
 const TOGETHER_S = 3;
 /** In smaller windows the pane starts collapsed. */
-const ROOMY = matchMedia("(min-width: 761px) and (min-height: 760px)");
+const ROOMY = matchMedia("(min-width: 761px) and (min-height: 880px)");
 
 /** Kinds that aren't listed here are shown by their own name. @type {{ [kind: string]: string }} */
 const NAMES = {

@@ -52,7 +52,7 @@ export function Time({ run, other, frame, time, state, go }, playback) {
       h("canvas", { role: "slider", tabindex: 0, "aria-label": "Time", "aria-valuemin": Math.floor(run.first),
         "aria-valuemax": Math.ceil(run.last), "aria-valuenow": Math.round(time),
         "aria-valuetext": `${now}, ${plural(frame.count[LOST], "VM")} not responding`, onpointerdown: seek, onpointermove: seek,
-        paint: (/** @type {HTMLCanvasElement} */ canvas) => drawStrip(canvas, run, time, above[1]) }),
+        paint: (/** @type {HTMLCanvasElement} */ canvas) => drawStrip(canvas, run, time, { ...above[1], hasAxis: !below }) }),
       below
         && h("canvas.second", { onpointerdown: seek, onpointermove: seek,
           paint: (/** @type {HTMLCanvasElement} */ canvas) => drawStrip(canvas, below[0], time, below[1]) })));
