@@ -4,25 +4,28 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence, Set
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
+from fusion.availability.guest_record.entries import DATED_EARLY
+from fusion.availability.guest_record.outages import GuestOutage
 from fusion.chaos.faults.kinds import (
     FailureMode,
     FaultKind,
     FaultMechanism,
-    FaultSpec,
     PartyRole,
     spec_of,
 )
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.spans import FaultSpan
 
-#: An outage begins with the last sign of life, up to this time before its fault.
+#: A service or a host can have its last sign of life this long before a fault.
 BEFORE_S = 2.5
 #: An outage can begin this long after the end of a fault, for example when a lease ends.
 AFTER_S = 10.0
 #: ``AFTER_S`` for faults without a duration: a host detects a hung guest after 30 s.
 AFTER_INSTANT_S = 35.0
+#: Time for which answers that are under way can still arrive after a fault has begun.
+_IN_FLIGHT_S = 0.1
 
 _NETWORK_MECHANISMS = (FaultMechanism.LINK, FaultMechanism.PORT, FaultMechanism.UPLINK)
 
@@ -39,6 +42,8 @@ class InjectedFault:
     planes: tuple[str, ...] = ()
     #: Other end of these links; empty if it is unknown, as in records.
     peers: tuple[str, ...] = field(default=(), compare=False)
+    #: Planned end, if it has a duration.
+    due_s: float = field(default=math.inf, compare=False)
 
     @staticmethod
     def of(span: FaultSpan) -> InjectedFault:
@@ -48,7 +53,9 @@ class InjectedFault:
             to_s = min(to_s, span.dated.ends_s)  # a span ends only once the healing is complete
         planes = planes_of(fault.parameters)
         peers = tuple(fault.parameters.peers) if isinstance(fault.parameters, LinkFault) else ()
-        return InjectedFault(fault.kind.value, fault.targets, span.began_s, to_s, planes, peers)
+        due_s = span.dated.ends_s if fault.lasts_s and not fault.to_the_end else math.inf
+        kind = fault.kind.value
+        return InjectedFault(kind, fault.targets, span.began_s, to_s, planes, peers, due_s)
 
     @property
     def disturbs_requests(self) -> bool:
@@ -62,11 +69,32 @@ class InjectedFault:
         is_intermittent = spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
         return is_intermittent or self.kind == FaultKind.SWITCH_DOWN
 
+    @property
+    def is_severe(self) -> bool:
+        """Whether it can cut users off by itself. Other faults slow something down."""
+        spec = spec_of(self.kind)
+        stops_something = spec.stops_vms or spec.stops_target
+        return stops_something or spec.mechanism in (*_NETWORK_MECHANISMS, FaultMechanism.DATASTORE)
 
-def _is_severe(spec: FaultSpec) -> bool:
-    """Return whether a fault can cut users off by itself. Others slow something down."""
-    stops_something = spec.stops_vms or spec.stops_target
-    return stops_something or spec.mechanism in (*_NETWORK_MECHANISMS, FaultMechanism.DATASTORE)
+
+def onset_s(faults: Sequence[InjectedFault], last_sign_s: float, missed_s: float) -> float:
+    """Return when an outage began between its last good sign and the first missed one.
+
+    That is the start of the first fault between them, or without one the last good sign.
+    """
+    between = (it for it in faults if last_sign_s - _IN_FLIGHT_S <= it.from_s < missed_s)
+    return max(last_sign_s, min((it.from_s for it in between if it.is_severe), default=last_sign_s))
+
+
+def from_its_cause(
+    outage: GuestOutage, faults: Sequence[InjectedFault], renewal_s: float
+) -> GuestOutage:
+    """Return ``outage`` from its fault on, if its host has dated it from the last renewal."""
+    first, to_s = next(outage.periods())
+    if first.cause not in DATED_EARLY:
+        return outage
+    from_s = onset_s(faults, first.from_s, min(first.from_s + renewal_s + _IN_FLIGHT_S, to_s))
+    return replace(outage, steps=(replace(first, from_s=from_s), *outage.steps[1:]))
 
 
 def planes_of(parameters: object) -> tuple[str, ...]:
@@ -88,7 +116,7 @@ def likeliest_fault(
         is_late = fault.from_s > from_s + BEFORE_S
         is_direct = not names.isdisjoint(fault.targets)
         is_over = fault.to_s < from_s and not (is_direct and spec.stops_vms)
-        is_mild = not _is_severe(spec)
+        is_mild = not fault.is_severe
         # A fault of the VRM prolongs an outage, but stops no VM.
         is_of_vrm = spec.targets_only(PartyRole.VRM, PartyRole.VRM_NODE)
         apart_s = abs(fault.from_s - from_s)

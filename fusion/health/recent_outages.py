@@ -1,14 +1,13 @@
 """Outages of services that have ended recently, which the level of health doesn't show.
 
-An outage counts in full until ``RECENT_S`` after its end. So the totals change only when an outage
-ends or expires, and a state history needs no row for the seconds between.
+An outage is mentioned until ``RECENT_S`` after its end, with its downtime inside that period.
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from fusion.availability.services.outages import Outage, OutagePeriod
@@ -28,6 +27,11 @@ class EndedOutage:
     service: str
     lost_s: float
     ended_s: float
+    steps: tuple[OutagePeriod, ...] = field(default=(), compare=False)
+
+    def as_of(self, now_s: float) -> EndedOutage:
+        """Return it with only the downtime of the ``RECENT_S`` before ``now_s``."""
+        return replace(self, lost_s=Outage(self.steps).within(now_s - RECENT_S, self.ended_s))
 
     @property
     def expires_s(self) -> float:
@@ -59,7 +63,7 @@ def ended_outages(downtimes: Mapping[str, Sequence[OutagePeriod]]) -> Iterator[E
         for outage in Outage(tuple(steps)).split():
             ended_s = outage.steps[-1].to_s
             if math.isfinite(ended_s):
-                yield EndedOutage(service, outage.lost_s, ended_s)
+                yield EndedOutage(service, outage.lost_s, ended_s, outage.steps)
 
 
 def totals_by_service(outages: Iterable[EndedOutage]) -> tuple[RecentOutages, ...]:

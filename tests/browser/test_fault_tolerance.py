@@ -39,6 +39,7 @@ def test_a_standby_and_its_takeover_show_live(page: Page) -> None:
         page.lacks("standby on cna-02")
         page.show("failures")
         page.shows("FT takeovers")
+        page.shows(f"down for {page.text('.lanes button.row em')}", "aside")
         page.leave()
 
 

@@ -37,7 +37,7 @@ def test_failures_begin_with_what_is_down_at_the_second_shown(page):
         page.open(live.url, "failures")
         page.shows("Proxmox VE", "header")
         page.shows("shop has been down for", ".say")
-        page.shows("End: won't recover automatically", ".account")
+        page.shows("End: should recover by itself once the fault is over, in about 9m", ".account")
         page.shows("pool tank blocked", ".causes")
         page.show("failures?at=60")
         page.shows("on-h1 has been down for", ".say")

@@ -44,7 +44,7 @@ class HealthProblem(Record):
 
 
 class RecentOutages(Record):
-    """A service's outages that ended within the last ``period_s``, each counted in full."""
+    """A service's outages that ended within the last ``period_s``, and their downtime in it."""
 
     service: str
     period_s: float

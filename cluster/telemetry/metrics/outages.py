@@ -100,7 +100,7 @@ class OutageMetrics(Collector):
         )
         returns = GaugeMetricFamily(
             "fusion_outage_returns_seconds",
-            "Expected end of an ongoing outage; absent if it needs a repair or an operator",
+            "Expected end of an ongoing outage; absent if no platform timer ends it",
             labels=(*_OF_ACCOUNT, "cause", "wait"),
         )
         last_down = GaugeMetricFamily(

@@ -67,7 +67,9 @@ def fault_of(row: Row) -> InjectedFault:
     if math.isfinite(to_s):  # a row ends only once the healing is complete
         to_s = min(to_s, end_of(row.get("ends")))
     planes = tuple(row.get("planes", ()))
-    return InjectedFault(row["kind"], tuple(row["targets"]), row["began"], to_s, planes)
+    due_s = math.inf if row.get("to_the_end") else end_of(row.get("ends"))
+    targets = tuple(row["targets"])
+    return InjectedFault(row["kind"], targets, row["began"], to_s, planes, due_s=due_s)
 
 
 def fault_row(fault: InjectedFault) -> Row:

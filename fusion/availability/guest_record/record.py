@@ -6,6 +6,7 @@ import math
 from dataclasses import dataclass, field, replace
 
 from fusion.availability.guest_record.entries import (
+    DATED_EARLY,
     OFF_HOST,
     DownCause,
     Entry,
@@ -21,9 +22,6 @@ KEPT_OUTAGES = 2_000
 
 #: Outages of only these causes are kept apart once they end: DRS and copies add them for ever.
 _PAUSES = frozenset({DownCause.PAUSED, DownCause.SUSPENDED, DownCause.LEFT_HOST})
-
-#: Causes that are dated from the last answer of the storage. The guest may have worked after that.
-_DATED_EARLY = frozenset({DownCause.STORAGE_WAIT, DownCause.VOLUME_UNSERVED})
 
 
 @dataclass(slots=True)
@@ -171,7 +169,7 @@ def _continues(outage: GuestOutage, step: OutageStep) -> bool:
     """
     if outage.is_open:
         return True
-    is_exact_failure = step.cause.is_failure and step.cause not in _DATED_EARLY
+    is_exact_failure = step.cause.is_failure and step.cause not in DATED_EARLY
     return is_exact_failure and step.from_s <= outage.to_s
 
 

@@ -12,6 +12,7 @@ from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.needs import Needs
 from fusion.health.accounts.network_faults import hosts_during
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.health.accounts.prospects import with_prospects
 from fusion.health.accounts.silences import Silences, with_ends
 from fusion.health.accounts.timeline import Stretch, clipped, without_slivers
 from fusion.health.accounts.waits import Wait
@@ -46,7 +47,7 @@ def _accounts(
     needs = Needs(facts, silences)
     accounts = [_of_service(name, facts, needs) for name in services]
     accounts += (_of_vm(vm, facts, silences) for vm in vms)
-    return tuple(_with_faults(account, facts) for account in accounts if account.phases)
+    return tuple(with_prospects(_with_faults(it, facts), facts) for it in accounts if it.phases)
 
 
 def _of_vm(vm: str, facts: Facts, silences: Silences) -> OutageAccount:

@@ -43,3 +43,8 @@ class Facts:
     def slack_s(self) -> float:
         """Time by which clients, hosts and the VRM may see one change apart."""
         return 0.5 + 2 * max(self.datacenter.heartbeat_interval_s, 1.0)
+
+    @property
+    def notice_s(self) -> float:
+        """Time within which the VRM knows of a change, also of one that only a renewal shows."""
+        return 2 * self.slack_s + self.datacenter.renewal_s

@@ -38,7 +38,9 @@ class History(NamedTuple):
     def recent_outages(self) -> list[EndedOutage]:
         """The outages of services that have ended, and have not expired."""
         downtimes = {name: downtime_steps(states) for name, states in self.states.items()}
-        return [outage for outage in ended_outages(downtimes) if self.now_s < outage.expires_s]
+        return [
+            it.as_of(self.now_s) for it in ended_outages(downtimes) if self.now_s < it.expires_s
+        ]
 
     @property
     def may_be_down(self) -> bool:

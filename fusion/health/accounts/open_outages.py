@@ -44,11 +44,12 @@ def open_outages(accounts: Iterable[OutageAccount]) -> list[OpenOutage]:
 
     VMs that each wait for something of their own, such as their boot, form one group.
     """
-    groups: dict[tuple[str, str, bool], list[OutageAccount]] = {}
+    groups: dict[tuple[str, str, bool, float | None], list[OutageAccount]] = {}
     for account in accounts:
         wait = account.awaited[0]
         subject = "" if wait.subject == wait.vm else wait.subject
-        groups.setdefault((wait.cause, subject, account.returns_s == math.inf), []).append(account)
+        key = wait.cause, subject, account.returns_s == math.inf, account.healed_s
+        groups.setdefault(key, []).append(account)
     found = [
         OpenOutage(
             services=tuple(each for each in own if each.kind is AccountKind.SERVICE),

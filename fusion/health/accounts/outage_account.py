@@ -69,6 +69,9 @@ class OutageAccount:
     phases: tuple[Phase, ...] = ()
     #: Waits that have to end before it returns, the decisive one first; empty if it is not down.
     awaited: tuple[Wait, ...] = ()
+    #: End of the faults behind those that have no timer. It is infinite if they need a repair or
+    #: an operator, and None if that is unknown.
+    healed_s: float | None = math.inf
 
     @property
     def lost_s(self) -> float:

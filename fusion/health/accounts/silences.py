@@ -17,6 +17,7 @@ from fusion.health.accounts.guest_waits import OF_DISKS
 from fusion.health.accounts.outage_account import expected_return_s
 from fusion.health.accounts.vm_waits import Explanation, Silence, VmWaits
 from fusion.health.accounts.waits import Wait
+from fusion.health.faults import from_its_cause, onset_s
 from fusion.health.host_vms import is_part_of_host_failure, unwatched_vms
 
 #: Causes of waits during which a guest may well work, or that are no failure.
@@ -84,13 +85,15 @@ class Silences:
         # A gap reaches from one answer to the next, so it is up to an interval longer at each end.
         reach_s = self._asked_every_s.get(vm, 0.0) + self._facts.slack_s
         periods = [*self._failed.get(vm, ()), *self._facts.downtimes.get(vm, ())]
+        faults = self._facts.faults
         for from_s, to_s in self._facts.gaps.get(vm, ()):
             # An answer proves that the port was open, whatever the VRM believed.
             until_answer = ((begin_s, min(end_s, to_s)) for begin_s, end_s in blocked)
             inner = joined(it for it in (*down, *until_answer) if it[0] < to_s and it[1] > from_s)
             began_together = inner and 0.0 < inner[0][0] - from_s <= reach_s
             ended_together = inner and min(to_s, self._facts.now_s) - inner[-1][1] <= reach_s
-            began_s = inner[0][0] if began_together else from_s
+            missed_s = min(from_s + reach_s - self._facts.slack_s, to_s)
+            began_s = inner[0][0] if began_together else onset_s(faults, from_s, missed_s)
             periods.append((began_s, inner[-1][1] if ended_together else to_s))
         return self._silences(vm, periods)
 
@@ -156,7 +159,8 @@ def _guest_periods(facts: Facts) -> Iterator[tuple[str, tuple[float, float], boo
             yield wait.vm, (wait.from_s, wait.to_s), False
     unwatched = unwatched_vms(facts.datacenter)
     for vm, outages in facts.guests.items():
-        for outage in outages:
+        for recorded in outages:
+            outage = from_its_cause(recorded, facts.faults, facts.datacenter.renewal_s)
             yield vm, (outage.from_s, outage.to_s), False
             if outage.failures and not is_part_of_host_failure(outage, unwatched):
                 yield vm, _failed_period(outage, waits.get(vm, ()), facts), True

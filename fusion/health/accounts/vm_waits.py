@@ -18,6 +18,7 @@ from fusion.health.accounts.causes import OF_RESTARTS, SHUTDOWN_KEY, WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.guest_waits import STUN_KEY, guest_waits
 from fusion.health.accounts.network_faults import NetworkFaults
+from fusion.health.accounts.prospects import with_array_takeover
 from fusion.health.accounts.steps import time_of
 from fusion.health.accounts.timeline import Stretch, timeline, without_slivers
 from fusion.health.accounts.waits import Wait
@@ -103,8 +104,8 @@ class VmWaits:
         decided += self._unnoticed_losses(decided, of_guest)
         decided = self._in_effect(silence, _with_exact_boots(decided, of_guest), outages)
         decided += self._ended_in_place(decided, of_guest, outages)
-        decided = self._with_cuts(decided, outages)
-        of_guest = self._with_cuts(of_guest, outages)
+        decided = [with_array_takeover(it, facts) for it in self._with_cuts(decided, outages)]
+        of_guest = [with_array_takeover(it, facts) for it in self._with_cuts(of_guest, outages)]
         of_network = list(self._of_network(silence, outages))
         blocking = of_port if isolations else of_port or of_network
         decided += self._outlasting(silence, blocking, [*decided, *of_guest])
@@ -115,6 +116,12 @@ class VmWaits:
         )
         if facts.guests is not None and silence.vm in self._lasting and not outages:
             unexplained = replace(unexplained, detail="its guest was running")
+        if facts.faults and (spec := self._specs.get(silence.vm)):
+            # Clients miss an array before its host does.
+            arrays = " or ".join(spec.arrays)
+            suspected = Wait(silence.vm, WaitCause.NO_STORAGE, arrays, *silence[1:])
+            if (takeover := with_array_takeover(suspected, facts)).has_timer:
+                unexplained = takeover
         sources = (
             decided,
             of_guest,

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from fusion.base.names import format_names
-from fusion.health.accounts.causes import SHUTDOWN_KEY, Ending, WaitCause
+from fusion.health.accounts.causes import SHUTDOWN_KEY, WaitCause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.settings.services import format_group
@@ -15,10 +15,12 @@ from fusion.units import format_duration
 
 NO_TIMER = "won't recover automatically; it needs a repair or an operator"
 NO_KNOWN_END = "may not recover automatically"
+AFTER_FAULT = "should recover by itself once the fault is over"
 
 #: Estimates for waits that usually end by themselves, where their duration isn't known.
 _UNTIMED_ENDS = {
     WaitCause.GUEST_BOOT: "will be back when it has booted",
+    WaitCause.CONTAINER_MOVE: "will be back when it has migrated",
     WaitCause.SITE_RECOVERY: "won't be back until the recovery has finished",
 }
 
@@ -143,32 +145,34 @@ class RecoveryEstimate(NamedTuple):
     has_timer: bool
     #: The steps that follow; may be empty.
     then: str = ""
+    #: ``, in about 35s`` if ``end`` refers to a fault with a duration.
+    when: str = ""
 
     def lines(self) -> list[str]:
         if not self.has_timer:
             then = [f"then: {self.then}"] if self.then else []
-            return [*(f"now: {wait}" for wait in self.now), *then, self.end]
+            return [*(f"now: {wait}" for wait in self.now), *then, self.end + self.when]
         now = f"now: {self.now[0]}, {self.end}"
         return [now, f"then: {self.then}"] if self.then else [now]
 
 
 def recovery_estimate(account: OutageAccount, now_s: float) -> RecoveryEstimate:
     """Return what an open account waits for, and until when."""
-    awaited = account.awaited
+    awaited, healed_s = account.awaited, account.healed_s
+    untimed = (
+        NO_KNOWN_END if healed_s is None else NO_TIMER if healed_s == math.inf else AFTER_FAULT
+    )
+    left_s = (healed_s or 0.0) - now_s
+    when = f", in about {format_span(max(left_s, 1.0))}" if 0 < left_s < math.inf else ""
     if endless := [wait for wait in awaited if not wait.has_timer]:
-        is_known = any(wait.cause.spec.ending is not Ending.UNKNOWN for wait in endless)
-        end = NO_TIMER if is_known else NO_KNOWN_END
         if all(wait.cause in _UNTIMED_ENDS for wait in endless):
-            end = _UNTIMED_ENDS[endless[0].cause]
-        return RecoveryEstimate(tuple(map(format_wait, endless)), end, has_timer=False)
+            untimed = _UNTIMED_ENDS[endless[0].cause]
+        return RecoveryEstimate(tuple(map(format_wait, endless)), untimed, False, when=when)
     wait = next((it for it in awaited if it.returns_s == math.inf), awaited[0])
     end = f"about {format_span(max(wait.due_s - now_s, 1.0))} left"
     then = "; ".join(_format_steps(wait))
     if wait.returns_s == math.inf:
-        # If a host is cut off after its boot, HA may find another one.
-        has_other_way = wait.leads_to(WaitCause.NO_NETWORK) and wait.leads_to(WaitCause.QUEUE)
-        end = NO_KNOWN_END if has_other_way else NO_TIMER
-        return RecoveryEstimate((format_wait(wait),), end, has_timer=False, then=then)
+        return RecoveryEstimate((format_wait(wait),), untimed, False, then, when)
     return RecoveryEstimate((format_wait(wait),), end, has_timer=True, then=then)
 
 

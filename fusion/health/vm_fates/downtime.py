@@ -14,6 +14,7 @@ from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.guest_record.places import Place, with_ends
 from fusion.availability.guest_record.record import GuestRecord
 from fusion.base.periods import Period, covers, joined, within, without
+from fusion.health.faults import InjectedFault, from_its_cause
 from fusion.health.host_vms import is_part_of_host_failure
 from fusion.health.vm_fates.switched_off import Intentions, off_periods
 from fusion.networks.switching.trace import Reason
@@ -60,11 +61,15 @@ class SiteGuests:
     zero_s: float
     #: Periods in which users could not reach a host, by its name.
     cut_hosts: Mapping[str, Sequence[Period]] = field(default_factory=dict)
+    #: Faults of the run, which date the outages that hosts notice only at a renewal.
+    faults: Sequence[InjectedFault] = ()
+    renewal_s: float = 0.0
 
     def outages(self, vm: str) -> list[GuestOutage]:
         """Return all outages of ``vm`` that had not ended before the run, also mere pauses."""
         recorded = (*self.record.outages.get(vm, ()), *self.record.pauses.get(vm, ()))
-        return [each.shifted(-self.zero_s) for each in recorded if each.to_s > self.zero_s]
+        outages = (each.shifted(-self.zero_s) for each in recorded if each.to_s > self.zero_s)
+        return [from_its_cause(each, self.faults, self.renewal_s) for each in outages]
 
     def places(self, vm: str) -> list[Place]:
         recorded = self.record.places.get(vm, ())

@@ -30,6 +30,12 @@ def test_steps_that_touch_are_one_outage_weighted_by_their_users() -> None:
     ]
 
 
+@pytest.mark.parametrize(("now_s", "lost_s"), [(900, 550), (1300, 150), (1450, 25)])
+def test_only_the_downtime_inside_the_period_counts(now_s: float, lost_s: float) -> None:
+    (outage,) = ended_outages({"shop": [step(0, 800), step(800, 900, share=0.5)]})
+    assert outage.as_of(now_s).lost_s == lost_s
+
+
 def test_an_outage_that_lasts_has_not_ended_when_its_share_changes() -> None:
     assert not list(ended_outages({"shop": [step(10, 14), step(14, math.inf, share=0.5)]}))
 

@@ -38,12 +38,15 @@ def wait_of(row: Row) -> Wait:
 
 
 def estimate_row(account: OutageAccount, now_s: float) -> Row:
-    """Return what an open account waits for. The page counts down to ``due``, or shows ``end``."""
+    """Return what an open account waits for. The page counts down to ``due``."""
     words = recovery_estimate(account, now_s)
+    healed_s = account.healed_s if words.when else None
     return {
         "began": written(now_s),
         "now": list(words.now),
-        "due": written(account.awaited[0].due_s) if words.has_timer else None,
+        "due": written(account.awaited[0].due_s)
+        if words.has_timer
+        else healed_s and written(healed_s),
         "returns": written(account.returns_s),
         "end": "" if words.has_timer else words.end,
         "then": words.then,

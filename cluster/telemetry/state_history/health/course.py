@@ -17,7 +17,7 @@ from cluster.telemetry.state_history.states import HostDisplayState, VmDisplaySt
 from fusion.availability.services.client_names import MARK
 from fusion.availability.services.outages import OutagePeriod
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
-from fusion.health.recent_outages import describe_outages, ended_outages
+from fusion.health.recent_outages import RECENT_S, describe_outages, ended_outages
 from fusion.health.troubles import HostTrouble, ProgramTroubles
 from fusion.health.verdict import FIRST_ANSWER_S, ActiveAlarm, Observations, Topic, VmCounts, assess
 
@@ -81,6 +81,9 @@ def _service_outages(
             yield "downtime", (name, SERVICE_DOWN[step.share > 0.0]), step.from_s, step.to_s
     for outage in ended_outages(with_earlier_downtimes(source, downtimes)):
         yield "recent outage", outage, outage.ended_s, outage.expires_s
+        for step in outage.steps:  # its downtime leaves the period at the rate of its weight
+            from_s = max(step.from_s + RECENT_S, outage.ended_s)
+            yield "expiring", (outage.service, 1.0 - step.share), from_s, step.to_s + RECENT_S
 
 
 def _recovery_estimates(source: Source) -> Iterator[Condition]:
@@ -135,7 +138,8 @@ def course(
         active.update((number, conditions[number]) for number in begin.get(sample, ()))
         for number in end.get(sample, ()):
             del active[number]
-        yield row[0], _row(_observations(list(active.values()), row))
+        expiring = dict(value for sort, value, _, _ in active.values() if sort == "expiring")
+        yield row[0], _row(_observations(list(active.values()), row), row[0], expiring)
 
 
 def signature(counts: Counts) -> tuple[float, ...]:
@@ -161,7 +165,7 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
         never_answered=list(dict.fromkeys(values["never answered"])),
         unanswered=list(dict.fromkeys(values[LossKind.CLIENT])),
         accounts=[_open_account(row, estimate, counts[0]) for row, estimate in values["account"]],
-        recent_outages=values["recent outage"],
+        recent_outages=[outage.as_of(counts[0]) for outage in values["recent outage"]],
         vms=replace(down, starting=starting),
         programs=ProgramTroubles(
             failing_probes=values["probe failing"],
@@ -181,8 +185,11 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
     )
 
 
-def _row(seen: Observations) -> Row:
+def _row(seen: Observations, now_s: float, expiring: Mapping[str, float]) -> Row:
+    """Return the health. Recent downtime that falls is stored as of instant 0, with its rate."""
     health = assess(seen, count_alarms=False)
+    recent = health.recent_outages
+    rates = describe_outages([replace(it, lost_s=expiring.get(it.service, 0.0)) for it in recent])
     news = [it for it in health.problems if it.topic is not Topic.REPEATED_ALARMS]
     return {
         "level": health.level.value,
@@ -191,8 +198,9 @@ def _row(seen: Observations) -> Row:
             [it.level.value, it.text, it.topic is Topic.ACCOUNTS] for it in news or health.problems
         ],
         "recent_outages": [
-            [line.heading, written(line.lost_s), written(line.ended_s)]
-            for line in describe_outages(health.recent_outages)
+            [line.heading, written(line.lost_s + rate * now_s), written(line.ended_s)]
+            + ([rate] if rate else [])
+            for line, (_, rate, _) in zip(describe_outages(recent), rates, strict=True)
         ],
         "unanswered": len(seen.unanswered),
         "lost_site": seen.lost_site,

@@ -159,7 +159,7 @@ def _still_down(account: OutageAccount, *, is_brief: bool) -> Remark:
     """Return the recovery estimate of an open account, without the wait that its last row has."""
     ahead = recovery_estimate(account, account.phases[-1].to_s)
     last = format_wait(cause_rows(account)[-1].phase.wait)
-    end = ahead.end.partition(";")[0] if is_brief else ahead.end
+    end = ahead.end.partition(";")[0] if is_brief else ahead.end + ahead.when
     clauses = [*(wait for wait in ahead.now if wait != last), end]
     if ahead.then:
         clauses.append(f"then: {ahead.then}")

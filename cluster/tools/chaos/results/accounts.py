@@ -27,6 +27,11 @@ def recorded_waits(observer: Observer, lasts_s: float) -> list[Wait]:
     return [wait for wait in waits if wait is not None]
 
 
+def injected_faults(run: Run) -> list[InjectedFault]:
+    ends_s = ((it, math.inf if it.to_the_end else it.ended_s) for it in run.faults)
+    return [InjectedFault(it.kind, it.targets, it.began_s, to_s, it.planes) for it, to_s in ends_s]
+
+
 def with_accounts(
     run: Run, observer: Observer, record: GuestRecord, recorded: Sequence[Wait]
 ) -> Run:
@@ -35,16 +40,7 @@ def with_accounts(
     ``record`` and the ``recorded`` waits are those of the first site.
     """
     lasts_s = run.lasted_s
-    faults = [
-        InjectedFault(
-            it.kind,
-            it.targets,
-            it.began_s,
-            math.inf if it.to_the_end else it.ended_s,
-            it.planes,
-        )
-        for it in run.faults
-    ]
+    faults = injected_faults(run)
     failed_vms = dict.fromkeys(outage.vm for outage in run.guest_outages)
     waits = with_site_waits(recorded, [*_site_recoveries(run)], faults, failed_vms)
     states = observer.services.final_states() if observer.services else {}

@@ -19,7 +19,7 @@ from cluster.tools.chaos.observation.client_results import client_results
 from cluster.tools.chaos.observation.observer import ONCE_S, Observer, RunSnapshot
 from cluster.tools.chaos.observation.sites import recovery_outcomes
 from cluster.tools.chaos.observation.vm_traffic import traffic_outcomes
-from cluster.tools.chaos.results.accounts import recorded_waits, with_accounts
+from cluster.tools.chaos.results.accounts import injected_faults, recorded_waits, with_accounts
 from cluster.tools.chaos.results.balancing_outcomes import (
     move_outcomes,
     recommendation_of,
@@ -146,6 +146,8 @@ async def collect_run(
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):
         outcomes.update(service_outcomes(services, pattern))
     run = replace(run, looks=samples, outcomes=outcomes, services=services)
+    injected, renewal_s = injected_faults(run), observer.datacenter.renewal_s
+    guests = [replace(site, faults=injected, renewal_s=renewal_s) for site in guests]
     downtimes = [] if run.unrecorded else downtimes_in(run, guests, waits, observer.datacenter)
     outcomes.update(downtime_outcomes(experiment, run, downtimes))
     run = replace(

@@ -11,6 +11,7 @@
  */
 import { seconds } from "./format.js";
 import { presentAt } from "./inventory.js";
+import { exact } from "./outages.js";
 import { GONE } from "./run.js";
 
 /** @type {{ [cause: string]: string }} */
@@ -48,8 +49,11 @@ export function standbysIn(run, frame) {
 export const takeoversUntil = (run, time) =>
   /** @type {Takeover[]} */ (run.about.takeovers ?? []).filter(({ ended }) => ended <= time).sort((a, b) => a.ended - b.ended);
 
-/** @param {Takeover} takeover */
-export function describeTakeover({ cause, paused }) {
+/** The VM's outage, if it has one, is exact: `paused` counts from the primary's last message. @param {Run} run @param {Takeover} takeover */
+export function describeTakeover({ about }, { vm, cause, paused, ended }) {
+  const outage = /** @type {import("./accounts.js").Account[]} */ (about.accounts ?? [])
+    .find((each) => each.kind === "vm" && each.name === vm && each.began <= ended && (each.ended ?? Infinity) > ended - (paused ?? 0));
+  const length = outage?.ended != null ? `down for ${exact(outage.ended - outage.began)}` : !outage && paused != null && `paused for up to ${seconds(paused)}`;
   const what = cause === "planned" ? "switched over to its standby" : "failed over to its standby";
-  return [Object.hasOwn(CAUSES, cause) ? `${what}: ${CAUSES[cause]}` : what, paused != null && `paused for up to ${seconds(paused)}`].filter(Boolean).join("; ");
+  return [Object.hasOwn(CAUSES, cause) ? `${what}: ${CAUSES[cause]}` : what, length].filter(Boolean).join("; ");
 }

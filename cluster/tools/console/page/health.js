@@ -4,7 +4,7 @@
  * @import { Service } from "./rows.js"
  * @typedef {{ lost: number, unmeasured: number }} Totals
  * @typedef {{ began: number, ended: number | null, level: string, summary: string, problems: [level: string, text: string, ofAccounts: boolean][],
- *   recent_outages: [heading: string, lost: number, ended: number][], unanswered: number, lost_site: string }} Health
+ *   recent_outages: [heading: string, lost: number, ended: number, falling?: number][], unanswered: number, lost_site: string }} Health
  * @typedef {{ name: string, began: number, ended: number | null, share: number, reason: string }} Downtime `share` of the users had answers
  */
 import { exact } from "./outages.js";

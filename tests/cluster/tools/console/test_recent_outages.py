@@ -79,7 +79,10 @@ def test_an_outage_counts_from_its_end_until_it_expires(dc: Datacenter, tmp_path
     (shop,) = dc.status().recent_outages
     expires_s = shop.last_ended_s + RECENT_S
     dc.run(expires_s - 2 - dc.status().now_s)
-    assert_both_have(1, dc, whole_run(dc, tmp_path / "before"))
+    (clipped,) = dc.status().recent_outages
+    assert (clipped.count, clipped.lost_s) == (1, pytest.approx(2, abs=0.1))
+    ((_, lost_s, _, rate),) = health_rows(whole_run(dc, tmp_path / "before"))[-1]["recent_outages"]
+    assert lost_s - rate * dc.status().now_s == pytest.approx(clipped.lost_s, abs=0.01)
     dc.run(4)
     assert not dc.status().recent_outages
     assert not health_rows(whole_run(dc, tmp_path / "after"))[-1]["recent_outages"]

@@ -33,9 +33,13 @@ export function DownNow(groups, time, heading) {
 /** @param {Account} account @param {number} time */
 export function RecoveryEstimate(account, time) {
   const estimate = estimateOn(account, time);
-  if (!estimate) return h("p", h("b", "Now: "), phaseOn(account, time).text);
-  const { now, due, end, then } = estimate, left = due != null && `, about ${span(due - time)} left`;
-  return [now.map((text) => h("p", h("b", "Now: "), text, left)), end && h("p", h("b", "End: "), end), then && h("p", h("b", "Then: "), then)];
+  if (!estimate) { // it was over before any sample showed it
+    const { text, ending } = phaseOn(account, time), ended = account.phases.findLast((phase) => phase.text === text)?.ended;
+    return h("p", h("b", "Now: "), text, ending === "timer" && ended != null && `, about ${span(ended - time)} left`);
+  }
+  const { now, due, end, then } = estimate, left = due != null && span(due - time);
+  return [now.map((text) => h("p", h("b", "Now: "), text, left && !end && `, about ${left} left`)),
+    end && h("p", h("b", "End: "), end, left && `, in about ${left}`), then && h("p", h("b", "Then: "), then)];
 }
 
 /** Time until an expected end, in the form of the server's words beside it. @param {number} s */

@@ -46,9 +46,9 @@ export function hostFtFacts({ run, time }, host) {
 /** The last takeovers, the latest first. @param {Page} page */
 export function Takeovers({ run, time }) {
   const all = takeoversUntil(run, time);
-  return all.length > 0 && h("section", { key: "takeovers" }, h("h2", "FT takeovers", h("small", "These VMs kept running, without a reboot.")),
+  return all.length > 0 && h("section", { key: "takeovers" }, h("h2", "FT takeovers", h("small", "These VMs resumed on their standbys, without a reboot.")),
     h("ol.events", all.slice(-MOST).reverse().map((takeover) =>
       h("li", { class: takeover.cause === "planned" ? "info" : "warn" }, h("time", clock(takeover.ended, run.about.starts)), h("i"),
-        h("p", h("b", takeover.vm), ` ${takeover.from} → ${takeover.to} `, h("span.quiet", describeTakeover(takeover)))))),
+        h("p", h("b", takeover.vm), ` ${takeover.from} → ${takeover.to} `, h("span.quiet", describeTakeover(run, takeover)))))),
     all.length > MOST && h("p.quiet", `${number(all.length - MOST)} earlier`));
 }

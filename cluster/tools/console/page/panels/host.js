@@ -87,7 +87,7 @@ function waysOf({ run, time }, vm) {
       why: back ? `after a failure; ${gap ? "unreachable" : "down"} for ${seconds(took)}` : row.ended != null && row.ended <= time ? row.outcome : "lost its host" + (to === "…" ? "" : ", booting on the new one") });
   }
   for (const row of takeoversUntil(run, time))
-    if (row.vm === vm) found.push({ at: row.ended, from: row.from, to: row.to, level: row.cause === "planned" ? "info" : "warn", why: describeTakeover(row) });
+    if (row.vm === vm) found.push({ at: row.ended, from: row.from, to: row.to, level: row.cause === "planned" ? "info" : "warn", why: describeTakeover(run, row) });
   for (const move of movesUntil(run, time))
     if (move.vm_name === vm && stateAt(move, time) === "moved")
       found.push({ at: move.ended ?? 0, from: move.source, to: move.destination, level: "info", why: move.pause ? `migrated; downtime ${seconds(move.pause)}` : "migrated" });

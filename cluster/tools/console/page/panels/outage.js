@@ -40,7 +40,8 @@ const Problems = (problems) => problems.length > 0
 /** Outages of services that have ended recently. @param {Page} page */
 function RecentOutages({ run, time }) {
   const lines = healthAt(run, time).recent_outages;
-  return Problems(lines.map(([heading, lost, ended]) => ["recent", `${heading}: ${exact(lost)} of downtime, last down ${seconds(Math.max(0, time - ended))} ago`, false]));
+  return Problems(lines.map(([heading, lost, ended, falling = 0]) =>
+    ["recent", `${heading}: ${exact(Math.max(0, lost - falling * time))} of downtime, last down ${seconds(Math.max(0, time - ended))} ago`, false]));
 }
 
 /** An outage in one line, above details that push its description out of sight. @param {Page} page */
