@@ -52,7 +52,8 @@ class Alarm:
     the success of the same thing. An alarm that nothing clears reports a single incident.
 
     ``number`` has the form of FusionCompute's numbers. Those of a ``measured`` alarm depend on
-    thresholds, and not on events.
+    thresholds, and not on events. An alarm ``of_request`` reports a failed request, so it has no
+    cause that could persist.
     """
 
     name: str
@@ -64,6 +65,7 @@ class Alarm:
     level: Level = Level.MAJOR
     number: str = ""
     measured: bool = False
+    of_request: bool = False
 
     @property
     def object_class(self) -> AlarmClass:
@@ -96,6 +98,7 @@ class AlarmRegistry(Mapping[str, Alarm]):
         level: Level | None = None,
         number: str = "",
         measured: bool = False,
+        of_request: bool = False,
     ) -> Alarm:
         """Add an alarm; unless stated otherwise, events of the kind ``name`` raise it.
 
@@ -118,6 +121,7 @@ class AlarmRegistry(Mapping[str, Alarm]):
             level or (Level.MAJOR if severity == ERROR else Level.MINOR),
             number or own_number(name),
             measured,
+            of_request,
         )
         self._alarms[name] = alarm
         return alarm
@@ -352,7 +356,7 @@ for _kind, _meaning, _cleared_by in (
     ),
     ("host.roll-maintenance", "rolling maintenance failed or finished with a warning", ()),
 ):
-    ALARMS.register(_kind, ERROR, _meaning, cleared_by=(_kind, *_cleared_by))
+    ALARMS.register(_kind, ERROR, _meaning, cleared_by=(_kind, *_cleared_by), of_request=True)
 for _kind, _meaning in (
     ("vm.start", "a VM could not be started"),
     ("vm.stop", "a VM could not be stopped"),
@@ -362,7 +366,7 @@ for _kind, _meaning in (
     ("vm.hibernate", "a VM could not be hibernated"),
     ("vm.wake", "a hibernated VM could not be woken"),
 ):
-    ALARMS.register(_kind, ERROR, _meaning, cleared_by=_NEW_STATE)
+    ALARMS.register(_kind, ERROR, _meaning, cleared_by=_NEW_STATE, of_request=True)
 # Nothing is left of what could not be made, so no later event would end such an alarm. VMs that
 # exist and do not start have an alarm of their own, ``vm.start``.
 for _kind, _meaning in (
@@ -411,7 +415,7 @@ for _kind, _meaning, *_others in (
     ("site.test", "a recovery test failed", "site.unprotect"),
     ("site.unprotect", "replication of a group could not be stopped"),
 ):
-    ALARMS.register(_kind, ERROR, _meaning, cleared_by=(_kind, *_others))
+    ALARMS.register(_kind, ERROR, _meaning, cleared_by=(_kind, *_others), of_request=True)
 ALARMS.register("vm.stop.forced", WARNING, "a guest didn't shut down and was force-stopped")
 ALARMS.register("vm.migrate", ERROR, "a live migration failed")
 ALARMS.register(

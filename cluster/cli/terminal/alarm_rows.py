@@ -20,8 +20,6 @@ def plain(text: str) -> str:
 
 def about(row: Row) -> str:
     """Return the object of an alarm."""
-    if row["name"].startswith("host."):
-        return str(row["host"])
     return plain(row["vm"] or row["object"] or row["host"] or row["cluster"] or "-")
 
 

@@ -11,7 +11,7 @@ from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.table import Table
 from cluster.runtime.clock import Clock
-from fusion.availability.alarms import Alarm, Level
+from fusion.availability.alarms import ALARMS, Alarm, Level
 from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import NotFound, Refused
 
@@ -57,6 +57,8 @@ class AlarmRecord:
     acknowledged_by: str = ""
     times: int = 1
     revision: int = 0
+    #: Whether an operator has cleared it while its cause persists, so that it will be raised again.
+    returns: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,12 +84,23 @@ class AlarmLog:
         for record in self._table.read("WHERE cleared_s IS NULL"):
             self._active.setdefault(record.name, {})[record.object] = record
             self._by_serial[record.serial] = record
+        #: Records that will return, by name and object.
+        self.returning: dict[tuple[str, str], AlarmRecord] = {
+            (record.name, record.object): record for record in self._table.read("WHERE returns")
+        }
         # The latest changes are always kept, so no number is used twice.
         ((self.revision,),) = store.read("SELECT ifnull(max(revision), 0) FROM alarms")
 
     def active(self, name: str) -> dict[str, AlarmRecord]:
         """Return the active alarms of a name by the keys of their objects; to be read."""
         return self._active.get(name, {})
+
+    def raise_returning(self) -> None:
+        """Raise the alarms again that operators have cleared, and whose cause hasn't ended."""
+        for old in [*self.returning.values()]:
+            about = AlarmObject(old.object, old.cluster, old.host, old.vm_id, old.vm)
+            with self._store.transaction():
+                self.raise_alarm(ALARMS[old.name], about, old.message, level=old.level)
 
     def totals(self) -> dict[tuple[str], int]:
         """Return the number of active alarms by level."""
@@ -112,6 +125,7 @@ class AlarmLog:
         level = level or alarm.level
         record = self.active(alarm.name).get(about.key)
         if record is None:
+            self._cancel_return(alarm.name, about.key)
             record = AlarmRecord(
                 self.revision + 1,
                 alarm.name,
@@ -135,20 +149,21 @@ class AlarmLog:
         self._write(record)
 
     def clear(self, name: str, key: str, at_s: float | None = None) -> None:
-        """Clear the alarm of an object, if it is active."""
+        """Clear the alarm of an object, if it is active: its cause has ended."""
+        self._cancel_return(name, key)
         record = self.active(name).get(key)
         if record is not None:
             self._clear(record, self._clock.now() if at_s is None else at_s, "")
 
     def clear_vm(self, vm_id: str, at_s: float) -> None:
         """Clear all alarms of a VM that was deleted, and of its volumes."""
-        for records in self._active.values():
-            for record in [each for each in records.values() if each.vm_id == vm_id]:
-                self._clear(record, at_s, "")
+        for record in (*self.all_active(), *self.returning.values()):
+            if record.vm_id == vm_id:
+                self.clear(record.name, record.object, at_s)
 
     def clear_host(self, host: str, at_s: float) -> None:
         """Clear all alarms of a host that was removed."""
-        for name in [name for name in self._active if name.startswith("host.")]:
+        for name in [name for name in ALARMS if name.startswith("host.")]:
             self.clear(name, host, at_s)
 
     def serials(self) -> list[int]:
@@ -172,6 +187,11 @@ class AlarmLog:
         records = self._find_active(serials)
         with self._store.transaction():
             for record in records:
+                alarm = ALARMS.get(record.name)
+                # A measured alarm returns with the next measurement.
+                if alarm and not (alarm.measured or alarm.of_request):
+                    record.returns = True
+                    self.returning[record.name, record.object] = record
                 self._clear(record, self._clock.now(), by)
         return records
 
@@ -230,6 +250,11 @@ class AlarmLog:
         if not found:
             raise NotFound(f"alarm {serial} not found; 'fusion alarm list --all' shows all alarms")
         return found[0]
+
+    def _cancel_return(self, name: str, key: str) -> None:
+        if record := self.returning.pop((name, key), None):
+            record.returns = False
+            self._table.put(record)  # without a revision, since readers see no change
 
     def _clear(self, record: AlarmRecord, now_s: float, by: str) -> None:
         del self._active[record.name][record.object]

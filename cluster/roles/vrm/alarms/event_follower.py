@@ -54,7 +54,9 @@ class EventFollower:
                 self._log.raise_alarm(alarm, about, event.message, at_s=event.time_s)
                 if self._is_over(alarm, event):
                     self._log.clear(alarm.name, about.key, event.time_s)
-            elif alarm.clears(event.severity, event.kind) and self._log.active(alarm.name):
+            elif alarm.clears(event.severity, event.kind) and (
+                self._log.active(alarm.name) or self._log.returning
+            ):
                 # An alarm without an object is about several of its kind, and ends with the first.
                 for key in dict.fromkeys((self._object(alarm, event).key, "")):
                     self._log.clear(alarm.name, key, event.time_s)
@@ -83,7 +85,7 @@ class EventFollower:
                 name = vm.name if vm is not None else event.vm
                 return AlarmObject(event.vm, event.cluster, event.host, event.vm, name)
             case "host":
-                return AlarmObject(event.host, event.cluster, event.host)
+                return AlarmObject(event.host or event.about, event.cluster, event.host)
             case "drs":
                 return AlarmObject(event.cluster, event.cluster)
         # A volume has the VM as well, with which it may be deleted.

@@ -15,7 +15,8 @@ def publish(core: Core, log: AlarmLog) -> None:
         resets_s[event.cluster, event.host] = event.time_s
 
     def without_quorum() -> dict[tuple[str, str], int]:
-        return {(each.cluster, each.host): 1 for each in log.active("host.no-quorum").values()}
+        records = (*log.all_active(), *log.returning.values())
+        return {(each.cluster, each.host): 1 for each in records if each.name == "host.no-quorum"}
 
     core.events.follow_kind("host.watchdog-reset", note_reset)
     text = "1 for a host that has lost cluster quorum, until it rejoins"

@@ -13,7 +13,7 @@ from cluster.roles.vrm.alarms.threshold_table import ThresholdTable
 from cluster.roles.vrm.alarms.usage_columns import UsageColumn, UsageColumns
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.events import Severity
-from cluster.runtime.quiet import Skip
+from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.arrays import some
 from fusion.availability.alarm_rules.thresholds import NONE, Levels, Threshold, confirmed, levels_of
 from fusion.availability.alarms import ALARMS, Level
@@ -41,9 +41,7 @@ class ThresholdScan:
         #: Whether the last scan has found something that the next one has to confirm.
         self.is_undecided = False
         self._last: dict[str, Levels] = {}  # findings of the last scan
-        self.core.hooks.add_skip_conditions.follow(
-            lambda conditions: conditions.intervals_s.add(self.every_s)
-        )
+        self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
         self.core.hooks.skip.follow(self._skip)
         self.core.published.show(self)
 
@@ -53,7 +51,13 @@ class ThresholdScan:
             self.due_s = self.core.clock.now() + self.every_s
             await self.core.clock.sleep(self.every_s)
             self.scan()
+            self.log.raise_returning()
             self.core.hooks.check_conditions()
+
+    def _add_skip_conditions(self, conditions: SkipConditions) -> None:
+        conditions.intervals_s.add(self.every_s)
+        if self.log.returning:
+            conditions.schedule(self.due_s - self.core.clock.now())
 
     def _skip(self, skip: Skip) -> None:
         self.due_s += skip.lasting_s

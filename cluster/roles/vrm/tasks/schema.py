@@ -333,4 +333,6 @@ CREATE TABLE takeovers (
 ALTER TABLE failovers ADD COLUMN copy_every_s REAL NOT NULL DEFAULT 0;
 ALTER TABLE failovers ADD COLUMN copy_age_s REAL;
 """,
+    # Alarms that were cleared while their cause persists.
+    "ALTER TABLE alarms ADD COLUMN returns INTEGER NOT NULL DEFAULT 0;",
 )

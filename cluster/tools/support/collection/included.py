@@ -81,7 +81,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "restart_changes": "vm_number change:ReconfigureVmOrder",
         "roles": "number name message:Role",
         "alarms": "serial name level object cluster host vm_id vm message raised_s updated_s "
-        "cleared_s cleared_by acknowledged_s acknowledged_by times revision",
+        "cleared_s cleared_by acknowledged_s acknowledged_by times revision returns",
         "alarm_thresholds": "name critical major minor warning offset",
         "volume_snapshots": "number volume_number volume_place array name state taken_s size_bytes "
         "hidden",
