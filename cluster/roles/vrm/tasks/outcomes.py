@@ -19,9 +19,11 @@ class Outcomes:
     tasks: Tasks
     events: Events
 
-    def succeed(self, task: Task, message: str, about: HasSubject | None = None) -> None:
+    def succeed(
+        self, task: Task, message: str, about: HasSubject | None = None, kind: str = ""
+    ) -> None:
         self.tasks.succeed(task)
-        self.events.emit_about(about, Severity.INFO, task.kind, message, task=task)
+        self.events.emit_about(about, Severity.INFO, kind or task.kind, message, task=task)
 
     def fail(
         self, task: Task, reason: str, about: HasSubject | None = None, kind: str = ""

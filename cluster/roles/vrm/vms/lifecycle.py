@@ -237,15 +237,15 @@ class VmLifecycle:
     ) -> None:
         vm = operation.vm
         failures = await self.starter.start([operation], lambda _: None)
+        # The event is about the start, also where the task is about the creation.
         if failures:
             failed(failures[0])
             reason = caused_by(
                 f"VM {vm.title} did not start: {failures[0].reason}", failures[0].reason
             )
-            # The event is about the start, also where the task is about the creation.
             self.core.outcomes.fail(operation.task, reason, vm, START)
         else:
-            self.core.outcomes.succeed(operation.task, describe_started(vm), vm)
+            self.core.outcomes.succeed(operation.task, describe_started(vm), vm, START)
 
     def stop(self, vm: Vm, mode: Mode, request_id: str) -> Task:
         """Stop a VM; if it waits for a restart after the loss of its host, cancel that."""

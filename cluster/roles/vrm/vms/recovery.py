@@ -44,6 +44,11 @@ _GOALS = {
 }
 
 
+def _event_kind(task: Task) -> str:
+    """Return the kind of the event that ends ``task``. A creation has had its own event."""
+    return START if task.kind == "vm.create" else task.kind
+
+
 def _ran_before(vm: Vm, task: Task) -> bool:
     """Return whether the guest of ``vm`` has run since before ``task``, by what its host stated."""
     return -math.inf < vm.ran_s < task.started_s
@@ -127,7 +132,7 @@ class VmRecovery:
             forced = task.mode == FORCED
             self._repeat(task, vm, VmAction.FORCE_REBOOT if forced else VmAction.REBOOT)
         elif state is goal.state:
-            self.core.outcomes.succeed(task, f"VM {vm.title} is {state}", vm)
+            self.core.outcomes.succeed(task, f"VM {vm.title} is {state}", vm, _event_kind(task))
         elif goal.repeated is VmAction.START and state is VmState.STOPPED:
             self._repeat(task, vm, VmAction.START)
         elif goal.repeated is VmAction.STOP:
@@ -148,5 +153,4 @@ class VmRecovery:
             self._fail(task, vm, caused_by(f"{RESTARTED}; {error}", error))
 
     def _fail(self, task: Task, vm: Vm, reason: str) -> None:
-        kind = START if task.kind == "vm.create" else ""  # the VM exists
-        self.core.outcomes.fail(task, reason, vm, kind)
+        self.core.outcomes.fail(task, reason, vm, _event_kind(task))
