@@ -16,9 +16,9 @@ from cluster.api.operations.export_import import ANY_HOST, Progress
 from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import task_row
 from cluster.api.operations.vms import start_vm
-from cluster.api.worlds.remote import connect
 from cluster.cli.resources.vms import Vm
 from cluster.cli.terminal import output, submission
+from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.submission import SubmissionOutcome
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file

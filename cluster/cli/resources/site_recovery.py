@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from dataclasses import replace
 from typing import Annotated
 
@@ -15,6 +14,7 @@ from cluster.api.operations.tasks import task_row
 from cluster.api.worlds.remote import RemoteConnection, connect
 from cluster.api.worlds.remote_sites import RunningSites
 from cluster.cli.terminal import output
+from cluster.cli.terminal.client import wait_for_sites
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.site_rows import recovery_lines
 from cluster.cli.terminal.submission import (
@@ -44,7 +44,7 @@ def fail_over(group: Group, force: Force = False, *, options: SubmitOptions) -> 
     The site running the VMs first stops them and sends the final changes, so no data is lost.
     """
     named = options.datacenter
-    order = asyncio.run(operations.fail_over(_sites(named), group, named, force=force))
+    order = wait_for_sites(named, operations.fail_over(_sites(named), group, named, force=force))
     _submit(order, options, f"served by {order.site}")
 
 
@@ -55,7 +55,9 @@ def fail_back(group: Group, force: Force = False, *, options: SubmitOptions) -> 
     After a forced failover, changes that exist only at the original site are discarded.
     """
     sites = _sites(options.datacenter)
-    order = asyncio.run(operations.fail_back(sites, group, force=force, note=output.note))
+    order = wait_for_sites(
+        options.datacenter, operations.fail_back(sites, group, force=force, note=output.note)
+    )
     _submit(order, options, f"served by {order.site}")
 
 
@@ -73,7 +75,9 @@ def try_recovery(
     options: SubmitOptions,
 ) -> None:
     """Test the recovery of a group in an isolated network, without affecting production."""
-    order = asyncio.run(operations.try_recovery(_sites(options.datacenter), group, keep))
+    order = wait_for_sites(
+        options.datacenter, operations.try_recovery(_sites(options.datacenter), group, keep)
+    )
     _submit(order, options, f"tested at {order.site}")
 
 
@@ -91,7 +95,7 @@ def unprotect(
 ) -> None:
     """Stop replicating a group and delete its replicas; the VMs stay where they are."""
     named = options.datacenter
-    order = asyncio.run(operations.unprotect(_sites(named), group, named, force=force))
+    order = wait_for_sites(named, operations.unprotect(_sites(named), group, named, force=force))
     _submit(order, options, "no longer replicated")
 
 
@@ -100,7 +104,7 @@ def discard(group: Group, datacenter: DatacenterName = None, json: Json = False)
 
     Replication to that site then resumes.
     """
-    site = asyncio.run(operations.discard(_sites(datacenter), group, datacenter))
+    site = wait_for_sites(datacenter, operations.discard(_sites(datacenter), group, datacenter))
     if json:
         output.document({"group": group, "site": site})
     else:

@@ -15,6 +15,7 @@ from cluster.api.worlds.remote import connect
 from cluster.api.worlds.remote_sites import RunningSites
 from cluster.cli.resources import site_recovery
 from cluster.cli.terminal import output, tables
+from cluster.cli.terminal.client import wait_for_sites
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.site_rows import (
     group_columns,
@@ -136,7 +137,7 @@ def protect(
                 )
                 raise
 
-    row = asyncio.run(first_copy())
+    row = wait_for_sites(datacenter, first_copy())
     if json:
         output.document(row)
         return

@@ -9,9 +9,8 @@ import typer
 
 from cluster.api.operations import tasks as operations
 from cluster.api.operations.tasks import task_row, task_status
-from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, submission, tables
-from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.client import ask, connect
 from cluster.cli.terminal.exits import TasksFailed
 from cluster.cli.terminal.migration_figures import progress_phrase
 from cluster.cli.terminal.options import DatacenterName, Json

@@ -3,11 +3,22 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import AsyncIterator, Callable, Coroutine
+from contextlib import ExitStack, asynccontextmanager
 from typing import Any
 
-from cluster.api.worlds.remote import RemoteConnection, connect, opened
-from cluster.live.run.run_state import RunState
+from cluster.api.worlds import remote
+from cluster.api.worlds.remote import RemoteConnection, opened
+from cluster.cli.terminal.time_rows import noting_pauses
+from cluster.live.run.run_state import RunState, running
+
+
+@asynccontextmanager
+async def connect(datacenter: str | None) -> AsyncIterator[RemoteConnection]:
+    """Connect to the VRM of ``datacenter``, and print a note if a pause holds up the command."""
+    async with remote.connect(datacenter) as connection:
+        with noting_pauses(connection.run):
+            yield connection
 
 
 def ask[Result](
@@ -29,6 +40,20 @@ def ask_parties[Result](
 
     async def asked() -> Result:
         async with opened(run) as connection:
-            return await question(connection)
+            with noting_pauses(run):
+                return await question(connection)
 
     return asyncio.run(asked())
+
+
+def wait_for_sites[Result](datacenter: str | None, work: Coroutine[Any, Any, Result]) -> Result:
+    """Return the result of ``work``, which opens its own connections, with notes about pauses."""
+
+    async def waited() -> Result:
+        with ExitStack() as notes:
+            for run in running():
+                if datacenter in (None, run.datacenter):
+                    notes.enter_context(noting_pauses(run))
+            return await work
+
+    return asyncio.run(waited())

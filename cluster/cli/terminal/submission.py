@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Any
 
 from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import ENDED, TaskOrder, failure_of, task_row, task_status
-from cluster.api.worlds.remote import RemoteConnection, connect
+from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output
+from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.exits import ExitCode, TasksFailed, exit_code_of, kind_of
 from cluster.cli.terminal.options import DatacenterName, Json, NoWait
-from cluster.cli.terminal.time_rows import noting_pauses
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import FusionError, Refused
 
@@ -166,7 +166,7 @@ async def _send_all(
 
 async def watch(client: RemoteConnection, tasks: Sequence[vrm.Task]) -> list[vrm.Task]:
     """Show the progress of ``tasks`` until all have ended; return their final states."""
-    with _display(tasks) as shown, noting_pauses(client.run):
+    with _display(tasks) as shown:
 
         async def until_ended(task: vrm.Task) -> vrm.Task:
             last = task

@@ -52,14 +52,15 @@ def noting_pauses(
     """
 
     async def watch() -> None:
+        await asyncio.sleep(_POLL_S)  # most commands have ended by then
         clock, was_held = clock_of(run), False
         while True:
-            await asyncio.sleep(_POLL_S)
             status = status_of(clock)
             if status.is_held and not was_held:
                 output.note(why_time_waits(run))
             was_held = status.is_held
             show_time(status)
+            await asyncio.sleep(_POLL_S)
 
     watching = asyncio.ensure_future(watch())
     try:
