@@ -126,6 +126,11 @@ class Page:
 
         eventually(f"{selector} {text!r}", clicked, self.text)
 
+    def double_click(self, text: str, selector: str = "button") -> None:
+        """Click twice at the place of that element, whatever is there after the first click."""
+        found = eventually(text, lambda: self.run(_WITH_TEXT, selector, text), self.text)
+        ActionChains(self.driver, duration=0).click(found).pause(0.1).click().perform()
+
     def click_on(self, selector: str, x: float = 0.5, y: float = 0.5) -> None:
         """Click on the first match, at a share of its width and height."""
         found = self.driver.find_element(By.CSS_SELECTOR, selector)

@@ -79,7 +79,7 @@ LIVES = {
     "reboot": ["Reboot"],
     "reset": ["Reset…/Reset"],
     "delete": ["Power off…/Power off", "Delete…/Delete"],
-    "snapshot": ["Take a snapshot…/Take snapshot", "Shut down", "Restore/Restore", "Delete"],
+    "snapshot": ["Take a snapshot…/Take snapshot", "Shut down", "Restore/Restore", "Delete/Delete"],
     "protect": [
         "Protect…/Protect",
         "Switch over",
@@ -161,6 +161,8 @@ def test_a_cluster_is_patched(page: Page, live: LiveDatacenter, status: str) -> 
     operator.passes(PATIENCE_S if status == "succeeded" else 25)
     page.shows(status, ".roll h3")
     page.lacks("Cancel", ".roll")
+    (page.lacks if status == "succeeded" else page.shows)("interrupted", ".roll")
+    assert page.value("document.querySelectorAll('.order.failed').length") == (status == "failed")
     page.show("alarms")
     (page.shows if status == "failed" else page.lacks)("did not finish as planned", "main")
 
@@ -182,18 +184,16 @@ def test_a_vm_on_local_disks_migrates_and_is_resized(page: Page) -> None:
         operator = Operator(page, live)
         page.expected.append("orders")  # the browser logs the refusal
         assert operator.does("vm:db", "Migrate…", "Migrate").endswith("Done")
-        for outcome in (
-            "or choose “At the next restart”",
-            "new memory will take effect at the next restart",
-        ):
-            operator.opens("vm:db")
-            page.click("Resize…", ".menu button b")
-            page.shows("It has 2 vCPUs and 2.0 GiB.", ".menu")
-            page.click_on("[name=memory]")
-            page.press(Keys.BACKSPACE, "1")
-            if outcome.startswith("new"):
-                page.click_on("[name=at_restart]")
-            page.click("Resize", ".menu button")
-            operator.passes(2)
-            page.shows(outcome, ".order:last-child")
+        operator.opens("vm:db")
+        page.click("Resize…", ".menu button b")
+        page.shows("It has 2 vCPUs and 2.0 GiB.", ".menu")
+        page.click_on("[name=memory]")
+        page.press(Keys.BACKSPACE, "1", Keys.ENTER)
+        page.shows("or choose “At the next restart”", ".menu")
+        page.click_on("[name=at_restart]")  # the form has kept its input
+        page.click("Resize", ".menu button")
+        operator.passes(2)
+        page.shows("new memory will take effect at the next restart", ".order:last-child")
+        page.show("map?vm=db")
+        page.shows("After restart 1.0 GiB", "aside")
         page.leave()

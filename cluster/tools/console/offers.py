@@ -7,12 +7,14 @@ from collections.abc import Iterator, Mapping
 from cluster.api.connection import Connection
 from cluster.api.operations.fault_tolerance import list_pairs
 from cluster.api.operations.hosts import host_state
+from cluster.api.operations.networks import list_ports
 from cluster.api.operations.vm_settings import NewVmSettings
 from cluster.api.operations.vm_snapshots import list_snapshots
 from cluster.api.operations.vms import vm_state
 from cluster.api.values import size
-from cluster.tools.console.orders import Json, size_at_restart
-from fusion.errors import NotFound
+from cluster.telemetry.state_history.sections.inventory import size_at_restart
+from cluster.tools.console.orders import Json
+from fusion.errors import NotFound, Refused
 from fusion.hosts.states import TRANSITIONS as HOST_STEPS
 from fusion.hosts.states import HostEvent, HostState
 from fusion.vms.states import TRANSIENT, VmAction, VmState
@@ -89,6 +91,10 @@ async def describe_vm(connection: Connection, name: str) -> Json:
     pairs = await list_pairs(connection, vm.id)
     snapshots = await list_snapshots(connection, vm.id)
     offers = vm_offers(state, failing_over=vm.failing_over, protected=bool(pairs))
+    try:
+        ports = {it["name"]: it["port_group"] for it in await list_ports(connection, vm.spec.name)}
+    except Refused:  # there is no distributed switch
+        ports = {}
     return {
         "id": vm.id,
         "name": vm.spec.name,
@@ -112,7 +118,8 @@ async def describe_vm(connection: Connection, name: str) -> Json:
             }
             for each in snapshots
         ],
-        "offers": offers,
+        "ports": ports,
+        "offers": [*offers, "vm.set-port-group"] if ports else offers,
     }
 
 

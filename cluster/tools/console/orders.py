@@ -29,7 +29,8 @@ from cluster.api.operations import (
 )
 from cluster.api.operations.rows import Row
 from cluster.frontends.accounts.rights import Right
-from cluster.rpc.v1.vrm_pb2 import Task, Vm
+from cluster.rpc.v1.vrm_pb2 import Task
+from cluster.telemetry.state_history.sections.inventory import size_at_restart
 from cluster.telemetry.state_history.sections.tasks import task_row
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import (
@@ -147,12 +148,6 @@ async def _resize(page: Connection, vm: str, **size: Any) -> Json:
     return _task(task) | {"detail": detail}
 
 
-def size_at_restart(vm: Vm) -> dict[str, int]:
-    """Return the ``vcpus`` and the bytes of ``memory`` that wait for the next restart, if any."""
-    change, fields = vm.at_restart, {"vcpus": "vcpus", "memory": "memory_bytes"}
-    return {key: getattr(change.spec, it) for key, it in fields.items() if it in change.mask.paths}
-
-
 def _snapshot(operation: Operation, **keys: Key) -> ConsoleOrder:
     return ConsoleOrder(Right.MANAGE_VMS, operation, {"vm": NAME, "name": NAME, **keys})
 
@@ -228,6 +223,12 @@ ORDERS: Mapping[str, ConsoleOrder] = {
         _resize,
         {"vm": NAME, "vcpus": COUNT, "memory": OPTION, "at_restart": SWITCH},
         dict,
+    ),
+    "vm.set-port-group": ConsoleOrder(
+        Right.MANAGE_VMS,
+        lambda page, vm, port, port_group: networks.set_port(page, port, port_group=port_group),
+        {"vm": NAME, "port": NAME, "port_group": NAME},
+        lambda _: {"tasks": []},
     ),
     "vm.protect": _to_host(fault_tolerance.protect_vm),
     "vm.unprotect": _vm(fault_tolerance.unprotect_vm, Right.MANAGE_VMS),

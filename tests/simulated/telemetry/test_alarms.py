@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from cluster import Datacenter
 from cluster.rpc.v1 import alarms_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
@@ -27,6 +28,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import ClockOffset
 from fusion.chaos.faults.schedule import Fault
+from fusion.errors import FusionError
 from fusion.spec import Admission, AdmissionKind, ArraySpec, ClusterSpec, DatastoreSpec, VolumeSpec
 from tests.support.availability.ha_world import disk_vm, stored
 from tests.support.networks.two_uplinks import two_uplinks
@@ -237,3 +239,40 @@ def test_a_failure_that_uses_the_reserve_raises_an_alarm_until_it_is_back() -> N
         assert names(place.world, about="production", name="cluster.*") == ["cluster.reserve"]
         place.world.run(place.world.supply.on("cna-01"))
         place.until(lambda: not names(place.world, name="cluster.*"), "its end")
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("persists", [False, True])
+def test_a_cleared_alarm_returns_while_its_cause_persists(
+    world: SimulatedWorld, persists: bool, restarts: bool
+) -> None:
+    world.run(world.supply.off("cna-01"))
+    world.run_until(46.0)
+    ask(world, "ClearAlarms", pb.AlarmsOrder(all=True))
+    assert names(world) == []
+    if restarts:
+        world.kill_vrm()
+        world.run(world.start_vrm())
+    if not persists:
+        world.run(world.supply.on("cna-01"))
+    world.run_until(65.0)
+    assert names(world, name="host.*") == ["host.disconnected"] * persists
+    assert len(names(world, name="host.*", status=pb.ALARM_STATUS_ANY)) == 1 + persists
+
+
+def test_a_skip_does_not_delay_the_return_and_a_failed_request_stays_cleared() -> None:
+    file = {"hosts": [{"name": "h{}", "count": 2, "cores": 8, "memory": "32GiB"}]}
+    with Datacenter.simulate(file) as dc:
+        dc.hosts["h1"].crash()
+        dc.run(60)
+        dc.vms.create("a", memory="20GiB", start=True)
+        with pytest.raises(FusionError, match="did not start"):
+            dc.vms.create("b", memory="20GiB", start=True)
+        before = {alarm.name for alarm in dc.alarms}
+        assert {"host.dead", "vm.start"} <= before
+        dc.run(120)
+        cleared_s = max(alarm.cleared_s for alarm in dc.alarms.clear(all=True))
+        dc.run("1h", skip_quiet=True)
+        assert {alarm.name for alarm in dc.alarms} == before - {"vm.start"}
+        assert all(0 < alarm.raised_s - cleared_s <= 15 for alarm in dc.alarms)
+        assert [it.kind for it in dc.events].count("vm.create") == 2

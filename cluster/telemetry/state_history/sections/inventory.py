@@ -113,6 +113,12 @@ class VmSpecs:
             del self._stale[number]
 
 
+def size_at_restart(vm: vrm_pb2.Vm) -> dict[str, int]:
+    """Return the ``vcpus`` and the bytes of ``memory`` that wait for the next restart, if any."""
+    change, fields = vm.at_restart, {"vcpus": "vcpus", "memory": "memory_bytes"}
+    return {key: getattr(change.spec, it) for key, it in fields.items() if it in change.mask.paths}
+
+
 def _vm_row(vm: vrm_pb2.Vm, ports: Iterable[network_pb2.Port]) -> dict[str, Any]:
     spec = vm.spec
     cards = [[port.group, port.mac, [*port.addresses], [*port.security_groups]] for port in ports]
@@ -128,6 +134,7 @@ def _vm_row(vm: vrm_pb2.Vm, ports: Iterable[network_pb2.Port]) -> dict[str, Any]
         else "",
         "pinned": spec.pinned_to,
         "cards": cards or [[card.network, card.mac, [], []] for card in spec.vnics],
+        **({"at_restart": size_at_restart(vm)} if vm.HasField("at_restart") else {}),
     }
 
 

@@ -66,51 +66,73 @@ function Snapshots({ run, go }, vm, close) {
         h("span", h("b", one.name), h("small", `${clock(one.taken, run.about.starts)}${one.memory ? " · with memory" : ""}`)),
         one.returns && may("snapshot.restore")
           && h("button.button", { onclick: () => go({ form: `snapshot.restore ${one.name}` }) }, "Restore"),
-        one.ready && may("snapshot.delete") && h("button.button.harm", { onclick: () => {
-          order({ do: "snapshot.delete", vm: vm.id, name: one.name }, `Delete snapshot ${one.name} of ${vm.name}`);
-          close();
-        } }, "Delete"))
+        one.ready && may("snapshot.delete") && h("button.button.harm", { onclick: () => go({ form: `snapshot.delete ${one.name}` }) }, "Delete"))
     ));
 }
 
 /** What people have entered; a new form begins anew. */
 let draft = /** @type {{ of: string, [field: string]: any }} */ ({ of: "" });
 
-/** @param {Page} page @param {Thing} thing @param {() => void} close */
-export function ActionForm(page, thing, close) {
-  const { state, go } = page, [name, ...rest] = (state.form ?? "").split(" "), of = `${state.menu} ${state.form}`;
-  const { found, refusal } = describe(page, thing), action = ACTIONS[name];
-  if (draft.of !== of) draft = { of };
-  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading …")];
-  const title = name === "snapshot.restore" ? "Restore a snapshot" : action?.name ?? name;
-  const send = (/** @type {object} */ more, /** @type {string} */ said = `${title}: ${found.name}`) => () => {
-    order({ do: name, [thing.role]: found.id ?? thing.name, ...more }, said);
-    close();
-  };
-  const back = h("button.button", { onclick: () => go({ form: null }) }, "Back"), head = Head(title, found.name, close);
-  const gone = name !== "snapshot.restore" && !(action && found.offers.includes(name));
-  if (gone) return [head, h("p", `This is no longer possible: ${found.name} is ${found.state}.`), h("div.acts", back)];
-  const set = (/** @type {object} */ values) => {
-    Object.assign(draft, values);
-    go({});
-  };
-  const form = { head, back, send, set, found, page };
-  if (name === "snapshot.restore") return Restore(form, rest.join(" "));
-  return FORMS[action.form ?? "question"](form, name);
+/** @param {Page} page */
+const formKey = ({ state }) => `${state.menu} ${state.form}`;
+
+/** @param {Page} page @returns {Form["set"]} */
+const setter = ({ go }) => (values) => {
+  Object.assign(draft, { refusal: "" }, values);
+  go({});
+};
+
+/**
+ * Sends the order of a form, which stays open until the VRM accepts it, so that you can correct what it refuses.
+ * @param {Page} page @param {import("./orders.js").Wanted} wanted @param {string} title @param {() => void} close
+ */
+async function submit(page, wanted, title, close) {
+  const { of } = draft, sent = await order(wanted, title);
+  if (!sent || formKey(page) !== of) return; // the form was closed meanwhile
+  if (sent.state !== "failed" || sent.away) return close();
+  dismiss(sent);
+  setter(page)({ refusal: sent.text });
 }
 
-/** @typedef {{ head: Child, back: Child, send: (more: object, said?: string) => () => void, set: (values: object) => void, found: any, page: Page }} Form */
+/** Puts the refusal of a form above its buttons. @param {Child[]} parts */
+const withRefusal = (parts) => parts.toSpliced(-1, 0, draft.refusal && h("p.bad", { role: "alert" }, draft.refusal));
+
+/** @param {Page} page @param {Thing} thing @param {() => void} close */
+export function ActionForm(page, thing, close) {
+  const { state, go } = page, [name, ...rest] = (state.form ?? "").split(" "), of = formKey(page);
+  const { found, refusal } = describe(page, thing), action = ACTIONS[name], ofSnapshot = SNAPSHOT_FORMS[name];
+  if (draft.of !== of) draft = { of };
+  if (!found) return [Head(thing.name, null, close), h("p", refusal ?? "Loading …")];
+  const title = ofSnapshot ? `${ofSnapshot.verb} a snapshot` : action?.name ?? name;
+  /** @type {Form["send"]} */
+  const send = (more, said = `${title}: ${found.name}`, view) => () =>
+    submit(page, { do: name, [thing.role]: found.id ?? thing.name, ...more }, said, () => {
+      close();
+      if (view) go({ view });
+    });
+  const back = h("button.button", { onclick: () => go({ form: null }) }, "Back"), head = Head(title, found.name, close);
+  if (ofSnapshot) {
+    const { verb, effect } = ofSnapshot, snapshot = rest.join(" ");
+    return withRefusal([head, h("p", effect(found.name, snapshot)),
+      h("div.acts", back, h("button.button.harm", { onclick: send({ name: snapshot }, `${verb} snapshot ${snapshot} of ${found.name}`) }, verb))]);
+  }
+  if (!action || !found.offers.includes(name)) return [head, h("p", `This is no longer possible: ${found.name} is ${found.state}.`), h("div.acts", back)];
+  return withRefusal(FORMS[action.form ?? "question"]({ head, back, send, set: setter(page), found, page }, name));
+}
+
+/** @type {{ [order: string]: { verb: string, effect: (vm: string, snapshot: string) => string } }} */
+const SNAPSHOT_FORMS = {
+  "snapshot.restore": { verb: "Restore", effect: (vm, snapshot) => `${vm} will revert to snapshot “${snapshot}”. Any changes since then will be lost.` },
+  "snapshot.delete": { verb: "Delete", effect: (vm, snapshot) => `You will no longer be able to restore ${vm} to snapshot “${snapshot}”. This cannot be undone.` },
+};
+
+/** @typedef {{ head: Child, back: Child, send: (more: object, said?: string, nextView?: string) => () => void, set: (values: object) => void, found: any, page: Page }} Form */
 
 /** @param {Form} form @param {string} name */
 const Question = ({ head, back, send },
   name) => [head, h("p", ACTIONS[name].ask),
   h("div.acts", back,
     h("button.button", { class: ACTIONS[name].harm ? "harm" : "main", onclick: send({}) }, ACTIONS[name].name))];
-
-/** @param {Form} form @param {string} name */
-const Restore = ({ head, back, send, found },
-  name) => [head, h("p", `${found.name} will revert to snapshot “${name}”. Any changes since then will be lost.`),
-  h("div.acts", back, h("button.button.harm", { onclick: send({ name }, `Restore ${found.name} to ${name}`) }, "Restore"))];
 
 /** A checkbox for a key of the draft. @param {Form["set"]} set @param {string} key @param {string} text */
 const Check = (set, key, text) =>
@@ -191,46 +213,46 @@ function draftSize() {
     mistake: !isCount(draft.vcpus) ? "Enter the number of vCPUs, such as 4." : !(mebibytes > 0) && "Enter the memory in GiB, such as 8 or 0.5." };
 }
 
-/** The form stays open until the VRM accepts the VM, so that you can correct what it refuses. @param {Page} page @param {() => void} close */
+/** A list for a key of the draft. @param {Form["set"]} set @param {string} key @param {string} label @param {string[]} values */
+const Choice = (set, key, label, values) =>
+  h("label.field", label, select(draft[key], (value) => set({ [key]: value }), { name: key }, values.map((value) => h("option", { key: value, value }, value))));
+
+/** @param {Page} page @returns {import("./rows.js").PortGroup[]} */
+const portGroupsOf = ({ run, time }) => knownAt(/** @type {any[] | undefined} */ (run.about.networks), time)?.groups ?? [];
+
+/** The choice of a port group, with a warning about one that gives no address. @param {Page} page */
+function PortGroups(page) {
+  const groups = portGroupsOf(page), chosen = groups.find(({ name }) => name === draft.port_group);
+  return chosen && [Choice(setter(page), "port_group", "Port group", groups.map(({ name }) => name)),
+    !chosen.subnet && h("p.bad", `Port group ${chosen.name} has no subnet, so the VM gets no IP address and can't reach VMs in other subnets.`)];
+}
+
+/** @param {Form} form */
+function ChangePortGroup({ head, back, send, set, found, page }) {
+  const ports = Object.keys(found.ports), port = draft.port ??= ports[0], port_group = draft.port_group ??= found.ports[port];
+  return [head, ports.length > 1 && Choice((values) => set({ ...values, port_group: null }), "port", "NIC", ports), PortGroups(page),
+    h("div.acts", back, port_group !== found.ports[port]
+      && h("button.button.main", { onclick: send({ port, port_group }, `Connect ${found.name} to ${port_group}`) }, "Change"))];
+}
+
+/** @param {Page} page @param {() => void} close */
 export function NewVmForm(page, close) {
-  const { run, time, go } = page, head = Head("New VM", null, close);
+  const head = Head("New VM", null, close), set = setter(page), { clusters } = page.run.about;
   if (!may("vm.create")) return [head, h("p", "You don't have permission to create VMs.")];
   const { found: usual, refusal } = answers.get(page, { do: "vm.defaults" }, 3_600_000);
   if (!usual) return [head, h("p", refusal ?? "Loading …")];
-  /** @type {{ name: string }[]} */
-  const portGroups = knownAt(/** @type {any[] | undefined} */ (run.about.networks), time)?.groups ?? [], { clusters } = run.about;
-  if (draft.of !== "vm.create")
-    draft = { of: "vm.create", name: "", cluster: clusters[0], vcpus: String(usual.vcpus), memory: String(usual.memory / 2 ** 30),
-      percent: String(usual.percent), port_group: "", start: true };
-  const own = draft, problem = draftSize().mistake || own.refusal;
-  const set = (/** @type {object} */ values) => {
-    Object.assign(own, { refusal: "" }, values);
-    go({});
-  };
-  const create = async (/** @type {Event} */ event) => {
-    event.preventDefault();
-    const name = own.name.trim(), { mebibytes, mistake } = draftSize(); // keys may have been pressed since the last drawing
-    if (mistake || own.isSent) return;
-    if (!name) return set({ refusal: "Enter a name for the VM." });
-    set({ isSent: true });
-    const sent = await order({ do: "vm.create", name, cluster: own.cluster, vcpus: Number(own.vcpus), memory: `${mebibytes}MiB`,
-      percent: own.percent.trim() || null, port_group: own.port_group || null, start: own.start }, `Create VM ${name}`);
-    if (draft !== own) return; // the form was closed meanwhile
-    if (sent.state !== "failed" || sent.away) return close();
-    dismiss(sent);
-    set({ isSent: false, refusal: sent.text });
-  };
-  const Choice = (/** @type {string} */ key, /** @type {string} */ label, /** @type {string[][]} */ options) =>
-    h("label.field", label, select(own[key], (value) => set({ [key]: value }), { name: key }, options.map(([value, text]) => h("option", { key: value, value }, text))));
-  return [head, h("form", { onsubmit: create },
-    Field(set, "name", "Name", { maxlength: 63, autocomplete: "off" }),
-    clusters.length > 1 && Choice("cluster", "Cluster", clusters.map((one) => [one, one])),
+  if (draft.of !== formKey(page))
+    draft = { of: formKey(page), name: "", cluster: clusters[0], vcpus: String(usual.vcpus), memory: String(usual.memory / 2 ** 30),
+      percent: String(usual.percent), start: true };
+  // Start with the most used port group that gives the VM an address.
+  draft.port_group ??= portGroupsOf(page).toSorted((a, b) => Number(!a.subnet) - Number(!b.subnet) || b.ports - a.ports)[0]?.name;
+  const { mebibytes, mistake } = draftSize(), { cluster, port_group, start } = draft, name = draft.name.trim();
+  const wanted = { do: "vm.create", name, cluster, vcpus: Number(draft.vcpus), memory: `${mebibytes}MiB`, percent: draft.percent.trim() || null, port_group, start };
+  const create = () => name ? submit(page, wanted, `Create VM ${name}`, close) : set({ refusal: "Enter a name for the VM." });
+  return withRefusal([head, Field(set, "name", "Name", { maxlength: 63, autocomplete: "off" }), clusters.length > 1 && Choice(set, "cluster", "Cluster", clusters),
     Field(set, "vcpus", "vCPUs", { inputmode: "numeric" }), Field(set, "memory", "Memory (GiB)", { inputmode: "decimal" }),
-    Field(set, "percent", "Guest CPU load (%)", { inputmode: "decimal" }),
-    portGroups.length > 0 && Choice("port_group", "Port group", [["", "Not specified"], ...portGroups.map((group) => [group.name, group.name])]),
-    Check(set, "start", "Start it on the best host"),
-    problem && h("p.bad", { role: "alert" }, problem),
-    h("div.acts", h("button.button.main", { type: "submit", disabled: own.isSent }, "Create")))];
+    Field(set, "percent", "Guest CPU load (%)", { inputmode: "decimal" }), PortGroups(page), Check(set, "start", "Start it on the best host"),
+    mistake && h("p.bad", mistake), h("div.acts", !mistake && h("button.button.main", { onclick: create }, "Create"))]);
 }
 
 /** @param {Form} form */
@@ -309,10 +331,7 @@ function Roll({ head, back, send, set, found, page }) {
   const options = { work: draft.work ?? "0s", bring_back: Boolean(draft.bring_back), use_reserve: Boolean(draft.use_reserve), with_disks: Boolean(draft.with_disks) };
   // A plan forecasts every migration, so it is renewed rarely. The start checks it again.
   const { found: plan, refusal } = answers.get(page, { do: "host.plan-roll", host: found.name, ...options }, 300000);
-  const start = () => {
-    send(options, `Patch cluster ${found.cluster}`)();
-    page.go({ view: "moves" });
-  };
+  const start = send(options, `Patch cluster ${found.cluster}`, "moves");
   return [head,
     h("label.field", "Patch time per host",
       select(options.work, (work) => set({ work }), {}, WORK.map(([value, text]) => h("option", { key: value, value }, text)))),
@@ -330,5 +349,5 @@ function Add({ head, back, send, set, found }) {
     h("div.acts", back, name && h("button.button.main", { onclick: send({ name }, `Add host ${name}`) }, "Add host"))];
 }
 
-/** @type {{ [form: string]: (form: Form, name: string) => Child }} */
-const FORMS = { add: Add, clone: Clone, resize: Resize, move: Move, protect: Protect, roll: Roll, snapshot: Snapshot, empty: Empty, question: Question };
+/** @type {{ [form: string]: (form: Form, name: string) => Child[] }} */
+const FORMS = { add: Add, port: ChangePortGroup, clone: Clone, resize: Resize, move: Move, protect: Protect, roll: Roll, snapshot: Snapshot, empty: Empty, question: Question };

@@ -18,6 +18,7 @@ export const ACTIONS = {
   "vm.pause": { name: "Pause" },
   "vm.hibernate": { name: "Hibernate", more: "saves its memory to disk" },
   "vm.resize": { name: "Resize", more: "vCPUs and memory", form: "resize" },
+  "vm.set-port-group": { name: "Change port group", form: "port" },
   "vm.clone": { name: "Clone", form: "clone" },
   "snapshot.create": { name: "Take a snapshot", form: "snapshot" },
   "vm.protect": { name: "Protect", more: "fault tolerance: a standby takes over immediately if the host dies", form: "protect" },

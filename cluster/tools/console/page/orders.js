@@ -8,13 +8,16 @@ import { h } from "./ui.js";
 const WAIT = [300, 1000, 2000, 3000, 4000];
 /** Milliseconds for which an order that was carried out stays in sight, and how many are at once. */
 const SHOWN = 6000, MOST = 4;
+/** Milliseconds within which the same order counts as an accidental repetition. */
+const REPEATED = 1000;
 /** Kind of the task of a rolling maintenance. While it runs, its reason is its present step. */
 export const ROLL = "host.roll-maintenance";
 
 /**
  * @typedef {{ do: string, [key: string]: any }} Wanted
- * @typedef {{ id: string, kind: string, status: string, percent: number, reason: string, cancellable: boolean }} Task
- * @typedef {{ key: number, title: string, wanted: Wanted, state: "sent" | "waits" | "goes" | "done" | "warns" | "failed",
+ * @typedef {{ id: string, kind: string, status: string, percent: number, reason: string, cancellable: boolean,
+ *   about?: string, started?: number, ended?: number | null }} Task
+ * @typedef {{ key: number, title: string, content: string, wanted: Wanted, state: "sent" | "waits" | "goes" | "done" | "warns" | "failed",
  *   text: string, detail?: string, tasks: Task[], ended: number, away: boolean }} Order
  */
 
@@ -25,6 +28,8 @@ let next = 1, redraw = () => {};
 let allowed = new Set();
 /** When to ask for that (`Date.now()`). */
 let asks = 0;
+/** The latest order, with the time of its click. @type {{ order: Order, at: number } | null} */
+let latest = null;
 
 /** The reason of a refusal. `away` if the VRM did not answer, so that a second attempt may succeed. */
 export class Refusal extends Error {
@@ -67,15 +72,29 @@ export const withoutOptions = (text) =>
 export const sentence = (text) => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? "" : "."}`;
 
 /**
- * Shows an order on the page, and follows its task to the end.
+ * Shows an order on the page, and follows its task to the end. All buttons come here, so that none sends a request twice.
+ * Returns `null` for a repetition, and for the second half of a double click, which may hit a button that has just appeared.
  * @param {Wanted} wanted
  * @param {string} title what it does, for example `Shut down web-01`
  */
-export function order(wanted, title) {
+export async function order(wanted, title) {
+  const content = JSON.stringify(wanted), isSecondClick = window.event instanceof MouseEvent && window.event.detail > 1;
+  const isRecent = latest?.order.content === content && latest.order.state !== "failed" && Date.now() - latest.at < REPEATED;
+  if (isSecondClick || isRecent || orders.some((one) => one.content === content && isUnanswered(one))) return null;
   const request = crypto.randomUUID?.() ?? `${Date.now()}-${Math.random()}`;
-  return send({ key: next++, title, wanted: { request, ...wanted }, state: "sent", text: "", tasks: [], ended: 0,
-    away: false });
+  /** @type {Order} */
+  const one = { key: next++, title, content, wanted: { request, ...wanted }, state: "sent", text: "", tasks: [], ended: 0, away: false };
+  latest = { order: one, at: Date.now() };
+  return send(one);
 }
+
+/** @param {Order} one */
+const isUnanswered = ({ state }) => state === "sent" || state === "waits";
+
+/** Whether a failed task has created its VM, so that only the start failed. @param {Task} task @param {Page} page */
+export const isUnstarted = ({ kind, status, about, started = Infinity, ended }, { run }) =>
+  kind === "vm.create" && status === "failed" && Boolean(run.about.events?.some((/** @type {any[]} */ [at, severity, of, who]) =>
+    of === kind && severity === "info" && who === about && started <= at && at <= (ended ?? Infinity)));
 
 /** @param {Order} one */
 async function send(one) {
@@ -128,11 +147,11 @@ function learn({ run, trouble }) {
 }
 
 /** Takes the state of its tasks from the table. @param {Order} one @param {Page} page */
-function follow(one, { run }) {
+function follow(one, page) {
   if (one.state !== "goes") return;
-  one.tasks = one.tasks.map((task) => ({ ...task, ...run.tables.tasks?.get(task.id) }));
-  const failed = one.tasks.filter(({ status }) => status === "failed" || status === "cancelled"),
-    open = one.tasks.filter(({ status }) => status !== "succeeded" && !failed.some((task) => task.status === status));
+  one.tasks = one.tasks.map((task) => ({ ...task, ...page.run.tables.tasks?.get(task.id) }));
+  const failed = one.tasks.filter(({ status }) => status === "failed"), isCancelled = one.tasks.some(({ status }) => status === "cancelled"),
+    open = one.tasks.filter(({ status }) => !["succeeded", "failed", "cancelled"].includes(status));
   if (open.length) {
     const percent = Math.round(
       one.tasks.reduce((sum, task) => sum + (task.status === "succeeded" ? 100 : task.percent ?? 0), 0) / one.tasks.length,
@@ -143,6 +162,9 @@ function follow(one, { run }) {
     return;
   }
   one.ended = Date.now();
+  if (!failed.length && isCancelled) return void Object.assign(one, { state: "done", text: "Cancelled" });
+  if (!failed.length && one.wanted.do === "task.cancel") return void Object.assign(one, { state: "warns", text: "The task had already finished." });
+  if (isUnstarted(one.tasks[0], page)) return void Object.assign(one, { state: "warns", text: `Created, not started. ${sentence(failed[0].reason)}` });
   const warnings = one.tasks.filter(({ status, reason }) => status === "succeeded" && reason).map(({ reason }) => reason).join("; ");
   one.state = failed.length ? "failed" : warnings || one.detail ? "warns" : "done";
   one.text = failed.length ? failed.map(({ reason, status }) => sentence(withoutOptions(reason || status))).join(" ") : warnings ? `Done, with a warning: ${warnings}` : one.detail ?? "";
@@ -158,16 +180,9 @@ export function Orders(page) {
     orders.slice(-MOST).map((one) =>
       h("div.order", { key: one.key, class: one.state }, h("i"),
         h("div", h("b", one.title), h("small", one.state === "done" ? one.text || "Done" : one.text || "Sent")),
-        one.away && h("button.button", { onclick: () => send(one) }, "Try again"),
+        one.away && h("button.button", { onclick: () => isUnanswered(one) || send(one) }, "Try again"),
         one.state === "goes" && may("task.cancel") && one.tasks.some((task) => task.cancellable)
-          && h("button.button", { onclick: () => cancel(one) }, "Cancel"),
+          && h("button.button", { onclick: () => one.tasks.forEach(({ id, cancellable }) => cancellable && order({ do: "task.cancel", id }, `Cancel “${one.title}”`)) }, "Cancel"),
         (one.state === "failed" || one.state === "warns") && h("button.close", { "aria-label": "Close", onclick: () => dismiss(one) }, "×"))
     ));
-}
-
-/** @param {Order} one */
-async function cancel(one) {
-  for (const { id, cancellable } of one.tasks)
-    if (cancellable) await ask({ do: "task.cancel", id }).catch((refusal) => (one.text = refusal.message));
-  redraw();
 }

@@ -56,7 +56,7 @@ function Report({ can }, roll) {
     h("div.turns", h("table.table",
       h("tr", ["Host", "Phase", "Time", "Migrations", "Longest pause", "Throttle", "No reserve"].map((name, i) => h("th", { class: i > 1 && "right" }, name))),
       [...hosts, { ...roll, host: "Total", phase: "" }].map((turn) =>
-        h("tr", h("td", h("b", short(turn.host))), h("td", turn.phase),
+        h("tr", h("td", h("b", short(turn.host))), h("td", roll.ended_s == null || ["", "pending", "done"].includes(turn.phase) ? turn.phase : "interrupted"),
           [lasted(turn.duration_s), number(turn.migrations), turn.longest_pause_s === null ? "unknown" : lasted(turn.longest_pause_s),
             turn.throttle_share === null ? "unknown" : percent(turn.throttle_share), lasted(turn.without_reserve_s)]
             .map((text) => h("td.right", turn.phase === "pending" ? "" : text)))))),

@@ -39,6 +39,7 @@
  *
  * `priority` is empty for a VM without HA.
  * @typedef {{ began: number, ended: number | null, name: string, id: string, cluster: string, vcpus: number, mhz: number, memory: number,
+ *   at_restart?: { vcpus?: number, memory?: number },
  *   priority: string, pinned: string, cards: [group: string, mac: string, addresses: string[], security: string[]][] }} VmSpec
  * @typedef {{ name: string, sockets: number, cores: number, mhz: number, generation: string, memory: number, usable: number,
  *   address: string, nics: [name: string, link: number][] }} HostSpec

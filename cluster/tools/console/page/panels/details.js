@@ -50,7 +50,7 @@ const Rule = ({ name, kind, strength, vms, hosts, across, enabled, broken }) =>
 
 /** @param {Page} page @param {number} row @param {[name: string, value: Child][]} ft facts of its fault tolerance */
 export function VmDetails(page, row, ft) {
-  const { run, time } = page, { about } = run, name = about.vms[row], spec = vmSpec(run, name, time);
+  const { run, time } = page, { about } = run, name = about.vms[row], spec = vmSpec(run, name, time), later = spec?.at_restart;
   const snapshots = /** @type {Snapshot[]} */ (about.snapshots ?? []).filter((one) => one.vm === name && one.taken <= time && !isOver(one.ended, time)),
     group = presentAt(/** @type {SiteGroup[] | undefined} */ (about.site_groups), time).find((one) => one.vms.includes(name));
   return [
@@ -60,6 +60,7 @@ export function VmDetails(page, row, ft) {
       ["Cluster", about.clusters?.length > 1 && spec?.cluster],
       ["CPU", spec && `${plural(spec.vcpus, "vCPU")} at ${gigahertz(spec.mhz)}`],
       ["Memory", spec && bytes(spec.memory)],
+      ["After restart", [later?.vcpus && plural(later.vcpus, "vCPU"), later?.memory && bytes(later.memory)].filter(Boolean).join(" and ")],
       ["Network", spec?.cards.map(([portGroup, mac, addresses, security]) =>
         Line(addresses.join(", ") || "no address", portGroup, mac, security.length > 0 && `security: ${security.join(", ")}`))],
       ["Port state", spec && PortStates(page, row, spec.cards.map(([, mac]) => mac))],

@@ -9,7 +9,7 @@ import { downAt } from "../accounts.js";
 import { RecoveryEstimate } from "./account.js";
 import { describeTakeover, takeoversUntil } from "../fault_tolerance.js";
 import { gapOf } from "../outages.js";
-import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, OFF, PROTECTED, reports, RUNS, STATE_SIGNS, STATES, UNREACHABLE } from "../run.js";
+import { ABSENT, byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, OFF, PROTECTED, reports, RUNS, STATE_SIGNS, STATES, UNREACHABLE } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
 import { HostDetails, reveal, VmDetails } from "./details.js";
@@ -34,7 +34,7 @@ export function Host(page) {
       displayState !== NO_QUORUM && alarmed(page.run, "host.no-quorum", page.time).includes(name) && "no quorum",
       alarmed(page.run, "host.watchdog-reset", page.time).includes(name) && "reset by its watchdog", reports(displayState) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
-    HostActions(page, name),
+    displayState !== ABSENT && HostActions(page, name),
     HostDetails(page, host, hostFtFacts(page, name)),
     h("div.list.vms", shown.map((vm) => {
       const s = frame.vmState[vm], share = frame.vmLoad[vm] / 255, title = about.vms[vm];
@@ -50,6 +50,7 @@ export function Host(page) {
 export function Vm(page) {
   const { run, frame, time, state } = page, row = rowOf(page, state.vm ?? "");
   if (row < 0) return null;
+  if (frame.vmState[row] === GONE) return h("section", { key: "vm", paint: reveal(state.vm ?? "") }, h("h2", state.vm, h("small", "deleted")));
   const account = downAt(run, time).flat().find(({ kind, name }) => kind === "vm" && name === state.vm);
   const displayState = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
   return h("section", { key: "vm", paint: reveal(state.vm ?? "") },

@@ -6,7 +6,7 @@
 import { clock, number, percent, plural, seconds } from "../format.js";
 import { shareAt } from "../migrations.js";
 import { short } from "../names.js";
-import { may, order, ROLL } from "../orders.js";
+import { isUnstarted, may, order, ROLL } from "../orders.js";
 import { isOver } from "../past.js";
 import { h } from "../ui.js";
 
@@ -32,7 +32,8 @@ const NAMES = {
   "volume.resize": "Resize volume", "volume.migrate": "Move volume", "volume.copy": "Copy volume",
 };
 /** @type {{ [status: string]: string }} */
-const STATUSES = { running: "Running", pending: "Queued", succeeded: "Completed", failed: "Failed", cancelled: "Cancelled" };
+const STATUSES = { running: "Running", pending: "Queued", succeeded: "Completed", failed: "Failed", cancelled: "Cancelled",
+  unstarted: "Created, not started" };
 const COLUMNS = ["Task", "Target", "Status", "Started", "Duration", "Details"];
 
 /** @param {Task} task */
@@ -43,7 +44,7 @@ const showsLatest = ({ run, state }) => run.live && state.at == null;
 
 /** @param {Task} task @param {Page} page */
 function statusOf(task, page) {
-  if (isOver(task.ended, page.time) || (showsLatest(page) && task.ended == null)) return task.status;
+  if (isOver(task.ended, page.time) || (showsLatest(page) && task.ended == null)) return isUnstarted(task, page) ? "unstarted" : task.status;
   return "running";
 }
 
