@@ -38,6 +38,28 @@ class VmState(StrEnum):
     UNKNOWN = "unknown"
 
 
+class VmHealth(StrEnum):
+    """The VRM's verdict on whether a VM should be running, and why it is down if it is."""
+
+    UP = "up"
+    AT_REST = "at-rest"  # it isn't meant to be running
+    STARTING = "starting"  # at the launch or on request
+    SILENT = "silent"  # its host isn't reporting, so it may or may not be working
+    WAITING = "waiting"  # for a host
+    RESTARTING = "restarting"
+    FROZEN = "frozen"
+    OFF = "off"  # after a failure
+    NEEDS = "needs"  # its guest is waiting for other VMs
+    GUEST_FAULT = "guest-fault"
+    NO_STORAGE = "no-storage"
+    UNREACHABLE = "unreachable"  # its port or its host's uplinks keep users out
+
+    @property
+    def is_down(self) -> bool:
+        """Whether it should be running, and is known not to work."""
+        return self not in (self.UP, self.AT_REST, self.STARTING, self.SILENT)
+
+
 class VmAction(StrEnum):
     """Cause of a transition: first the requests of operators, then events."""
 

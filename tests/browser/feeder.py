@@ -6,7 +6,7 @@ It sends updates as fast as the slowest page takes them, through the console's o
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from types import SimpleNamespace
 
@@ -17,6 +17,7 @@ from cluster.telemetry.state_history.recorder import StateSample
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.tools.console.app import build
 from cluster.tools.console.live import LiveState
+from fusion.chaos.faults.schedule import Fault
 from tests.browser.server import Server
 
 #: Updates that may wait for a page.
@@ -71,7 +72,7 @@ class Feeder:
         """Instant of the last update."""
         return self._sent - 1
 
-    async def take_sample(self, now_s: float) -> StateSample:
+    async def take_sample(self, now_s: float, faults: Sequence[Fault] = ()) -> StateSample:
         """Return the next update, as a recorder does."""
         self._sent += 1
         sample = self._sent % SAMPLES

@@ -57,6 +57,9 @@ class ClusterFields(Fields):
     vms: int
     vms_running: int
     vms_unknown: int
+    #: VMs whose ``health`` is ``up``, and those that should be running but are down.
+    vms_up: int
+    vms_down: int
     cpu_capacity_mhz: float
     cpu_used_mhz: float
     memory_bytes: int

@@ -103,6 +103,8 @@ class VmFields(Fields):
 
     id: str
     state: VmState
+    #: ``up``, ``at-rest``, ``starting``, ``silent``, or the reason why it is down.
+    health: str
     cluster: str
     #: Name of its host; None if it isn't on a host.
     host: str | None

@@ -32,6 +32,8 @@ def cluster_row(cluster: vrm.Cluster) -> Row:
         "vms": cluster.vms,
         "vms_running": cluster.vms_running,
         "vms_unknown": cluster.vms_unknown,
+        "vms_up": cluster.vms_up,
+        "vms_down": cluster.vms_down,
         "cpu_capacity_mhz": cluster.cpu_capacity_mhz,
         "cpu_used_mhz": cluster.cpu_used_mhz,
         "memory_bytes": cluster.memory_bytes,

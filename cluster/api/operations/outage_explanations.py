@@ -9,7 +9,7 @@ from cluster.api.connection import Connection
 from cluster.api.operations.own_site import read_own_site
 from fusion.errors import FusionError
 from fusion.health.accounts.accounting import all_accounts, open_accounts
-from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.facts import Facts, cut_off_periods
 from fusion.health.accounts.history import History
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.health.accounts.site_stays import OtherSite, with_stays_elsewhere
@@ -32,6 +32,7 @@ async def explain(
         guests=outages if history.is_complete else None,
         places=history.record.places,
         gaps=history.gaps,
+        downtimes=cut_off_periods(history.waits, datacenter),
     )
     if history.has_downtime:
         facts = replace(facts, lags=await connection.deployment.lags())

@@ -29,6 +29,7 @@ def vm_row(vm: vrm.Vm) -> Row:
         "id": vm.id,
         "name": vm.spec.name,
         "state": vm_state(vm),
+        "health": vm.health,
         "cluster": vm.spec.cluster,
         "host": vm.host or None,
         "vcpus": vm.spec.vcpus,

@@ -16,6 +16,7 @@ from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.accounts.words import format_span
 from fusion.health.recent_outages import describe_outages
 from fusion.health.verdict import Health, Level, Topic
+from fusion.vms.states import VmHealth
 
 if TYPE_CHECKING:
     from rich.text import Text
@@ -31,8 +32,9 @@ def health_heading(health: Health) -> Text:
 
 
 def vm_phrases(accounts: Accounts, status: vrm_pb2.Status) -> list[str]:
-    """Return the state of each VM. One with an open outage is down, whatever the VRM believes."""
+    """Return the state of each VM. An outage that the VRM has not noticed also counts."""
     down = {account.name for account in accounts.open if account.kind is AccountKind.VM}
+    down -= {vm.spec.name for vm in status.vms if vm.health in (VmHealth.AT_REST, VmHealth.WAITING)}
     return ["down" if vm.spec.name in down else vm_phrase(vm) for vm in status.vms]
 
 

@@ -13,6 +13,7 @@ from cluster.cli.terminal.text import wrapped
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.health.troubles import HostTrouble
 from fusion.units import format_duration, format_mhz, format_size
+from fusion.vms.states import VmHealth
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -46,6 +47,8 @@ COLOURS = {
     "faulty": "bold red",
     "failed": "bold red",
     "frozen": "bold red",
+    "waiting": "bold red",
+    "unreachable": "bold red",
     "late": "bold red",
     "overtaken": "bold red",
     "stayed": "bold red",
@@ -107,8 +110,9 @@ def state_colour(state: str) -> str:
 
 
 def unknown(cluster: vrm.Cluster) -> str:
-    """Return the number of VMs in state ``unknown`` as the end of a phrase, if there are any."""
-    return f", {cluster.vms_unknown} unknown" if cluster.vms_unknown else ""
+    """Return the numbers of VMs that are down or in state ``unknown``, as the end of a phrase."""
+    counts = {"down": cluster.vms_down, "unknown": cluster.vms_unknown}
+    return "".join(f", {count} {word}" for word, count in counts.items() if count)
 
 
 def cluster_columns(clusters: Iterable[vrm.Cluster], *, with_unknown: bool = True) -> list[Column]:
@@ -116,9 +120,7 @@ def cluster_columns(clusters: Iterable[vrm.Cluster], *, with_unknown: bool = Tru
     return [
         Column("CLUSTER", [cluster.name for cluster in found]),
         Column("HOSTS", [f"{c.hosts_normal}/{c.hosts} normal{standby(c)}" for c in found]),
-        Column(
-            "VMS", [f"{c.vms_running}/{c.vms} running{unknown(c) * with_unknown}" for c in found]
-        ),
+        Column("VMS", [f"{c.vms_up}/{c.vms} running{unknown(c) * with_unknown}" for c in found]),
         Column("CPU", [_load(c.cpu_used_mhz, c.cpu_capacity_mhz) for c in found], right=True),
         _capacity("CPU", [format_mhz(c.cpu_capacity_mhz) for c in found]),
         Column("MEMORY", [_load(c.memory_used_bytes, c.memory_bytes) for c in found], right=True),
@@ -176,11 +178,21 @@ def standby(cluster: vrm.Cluster) -> str:
     return f", {cluster.hosts_standby} on standby" if cluster.hosts_standby else ""
 
 
+_VM_TROUBLES: dict[str, str] = {
+    VmHealth.WAITING: "waiting",
+    VmHealth.FROZEN: "frozen",
+    VmHealth.UNREACHABLE: "unreachable",
+    **dict.fromkeys(
+        (VmHealth.OFF, VmHealth.NEEDS, VmHealth.GUEST_FAULT, VmHealth.NO_STORAGE), "down"
+    ),
+}
+
+
 def vm_phrase(vm: vrm.Vm) -> str:
-    """Return the state of a VM; one that is paused for lack of storage is frozen."""
+    """Return the state of a VM, or its health if the state hides that it is down."""
     if vm.copy:  # of a VM at the other site
         return "copy"
-    return "frozen" if vm_state(vm) == "paused" and vm.held else vm_state(vm)
+    return _VM_TROUBLES.get(vm.health) or vm_state(vm)
 
 
 def vm_columns(vms: Iterable[vrm.Vm]) -> list[Column]:

@@ -27,6 +27,7 @@ from cluster.roles.vrm.inventory.operations import VmOperations
 from cluster.roles.vrm.inventory.pair_log import PairLog
 from cluster.roles.vrm.inventory.storage_reach import StorageReach
 from cluster.roles.vrm.inventory.takeover_log import TakeoverLog
+from cluster.roles.vrm.inventory.vm_health import HealthRule
 from cluster.roles.vrm.inventory.wait_log import WaitLog
 from cluster.roles.vrm.published import Published
 from cluster.roles.vrm.tasks.events import Events
@@ -59,6 +60,7 @@ class Core:
     operations: VmOperations
     failovers: FailoverLog
     waits: WaitLog
+    health: HealthRule
     migrations: MigrationLog
     evacuated: Evacuated
     pairs: PairLog
@@ -93,6 +95,7 @@ class Core:
         events = Events(store, clock, inventory.name_of_vm)
         reach = StorageReach(inventory.hosts, [array.name for array in datacenter.arrays])
         inventory.hooks.hosts_changed.follow(lambda _: reach.count_again())
+        waits = WaitLog(store)
         return Core(
             store=store,
             clock=clock,
@@ -105,7 +108,8 @@ class Core:
             inventory=inventory,
             operations=VmOperations(inventory),
             failovers=FailoverLog(store, inventory, tasks),
-            waits=WaitLog(store),
+            waits=waits,
+            health=HealthRule(datacenter, waits),
             migrations=MigrationLog(store, inventory, tasks),
             evacuated=Evacuated(store),
             pairs=PairLog(store, inventory),

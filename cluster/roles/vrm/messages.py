@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from operator import attrgetter
 from typing import Any, NamedTuple
@@ -27,7 +28,7 @@ from fusion.errors import InvalidInput
 from fusion.hosts.states import HostState
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter
 from fusion.storage.conditions import NEARLY_FULL
-from fusion.vms.states import MAY_BE_FROZEN, ON_HOST, VmState, vm_id
+from fusion.vms.states import MAY_BE_FROZEN, ON_HOST, VmHealth, VmState, vm_id
 
 _STATUS = {status: vrm_pb2.TaskStatus.Value(f"TASK_STATUS_{status.name}") for status in TaskStatus}
 _SEVERITY = {severity: vrm_pb2.Severity.Value(f"SEVERITY_{severity.name}") for severity in Severity}
@@ -85,6 +86,10 @@ def states_answer(
     if request.with_restarting:
         stopped = _rows(states, VmState.STOPPED)
         answer.restarting_vm.extend(row for row in stopped if records[row].failing_over)
+        healths, up = core.health.of(records), VmHealth.UP
+        answer.down_vm.extend(row for row, it in enumerate(healths) if it is not up and it.is_down)
+        waiting = (VmHealth.WAITING, VmHealth.STARTING)
+        answer.waiting_vm.extend(row for row in stopped if healths[row] in waiting)
     if request.names != names:
         answer.host.extend(host.name for host in present)
         answer.vm.extend(vm.name for vm in records)
@@ -142,14 +147,19 @@ class ShownVm(NamedTuple):
     is_copy: bool
     awaits_host: bool
     given_up_for: str
+    health: VmHealth
 
 
-#: Returns the fields of ``ShownVm``, as a plain tuple because lists are compared often.
-shown_vm: Callable[[Vm], tuple[Any, ...]] = attrgetter(*ShownVm._fields)
+_recorded_fields: Callable[[Vm], tuple[Any, ...]] = attrgetter(*ShownVm._fields[:-1])
+
+
+def shown_vms(core: Core, vms: Sequence[Vm]) -> list[tuple[Any, ...]]:
+    """Return the fields of ``ShownVm``, as plain tuples because lists are compared often."""
+    return [(*_recorded_fields(vm), it) for vm, it in zip(vms, core.health.of(vms), strict=True)]
 
 
 def add_vms(answer: vrm_pb2.Status | vrm_pb2.ListVmsAnswer, vms: Iterable[tuple[Any, ...]]) -> None:
-    """Add ``vms``, as ``shown_vm`` returns them, in place: status requests are frequent."""
+    """Add ``vms``, as ``shown_vms`` returns them, in place: status requests are frequent."""
     for vm in map(ShownVm._make, vms):
         message = answer.vms.add()
         message.CopyFrom(vm.configured)
@@ -159,7 +169,7 @@ def add_vms(answer: vrm_pb2.Status | vrm_pb2.ListVmsAnswer, vms: Iterable[tuple[
         else:
             message.last_host, message.copy = vm.last_host, vm.is_copy
             message.awaits_host = vm.awaits_host
-        message.epoch = vm.epoch
+        message.epoch, message.health = vm.epoch, vm.health
         message.failing_over = vm.failing_over
         if vm.given_up_for:
             message.given_up_for = vm.given_up_for
@@ -191,7 +201,8 @@ def vm_use(inventory: Inventory, vms: Sequence[Vm]) -> dict[str, list[float]]:
     }
 
 
-def cluster_answer(inventory: Inventory, cluster: ClusterSpec) -> vrm_pb2.Cluster:
+def cluster_answer(core: Core, cluster: ClusterSpec) -> vrm_pb2.Cluster:
+    inventory = core.inventory
     figures, usage = inventory.host_figures, inventory.usage.hosts
     rows = [host.row for host in inventory.hosts_of(cluster.name)]
     vms = inventory.vms_of(cluster.name)
@@ -207,6 +218,9 @@ def cluster_answer(inventory: Inventory, cluster: ClusterSpec) -> vrm_pb2.Cluste
     answer.vms = len(vms)
     answer.vms_running = sum(vm.state is VmState.RUNNING for vm in vms)
     answer.vms_unknown = sum(vm.state is VmState.UNKNOWN for vm in vms)
+    healths = Counter(core.health.of(vms))
+    answer.vms_up = healths[VmHealth.UP]
+    answer.vms_down = sum(count for health, count in healths.items() if health.is_down)
     answer.cpu_capacity_mhz = total(figures.cpu_mhz)
     answer.cpu_used_mhz = total(usage.cpu_used_mhz)
     answer.memory_bytes = int(figures.memory_bytes[rows].sum())

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/waits.proto\x12\tfusion.v1\"\xba\x02\n\x04Wait\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\n\n\x02vm\x18\x02 \x01(\t\x12\r\n\x05\x63\x61use\x18\x03 \x01(\t\x12\x0f\n\x07subject\x18\x04 \x01(\t\x12\x0e\n\x06\x66rom_s\x18\x05 \x01(\x01\x12\x11\n\x04to_s\x18\x06 \x01(\x01H\x00\x88\x01\x01\x12\x12\n\x05\x64ue_s\x18\x07 \x01(\x01H\x01\x88\x01\x01\x12\x0e\n\x06\x64\x65tail\x18\x08 \x01(\t\x12\x11\n\tother_key\x18\x0c \x01(\t\x12!\n\x04then\x18\x0e \x03(\x0b\x32\x13.fusion.v1.WaitStep\x12\x16\n\x0ethen_fencing_s\x18\x0b \x01(\x01\x12\x14\n\x0cthen_queue_s\x18\t \x01(\x01\x12\x13\n\x0bthen_boot_s\x18\n \x01(\x01\x12#\n\nthen_needs\x18\r \x01(\x0b\x32\x0f.fusion.v1.WaitB\x07\n\x05_to_sB\x08\n\x06_due_s\"m\n\x08WaitStep\x12\r\n\x05\x63\x61use\x18\x01 \x01(\t\x12\x0f\n\x07subject\x18\x02 \x01(\t\x12\x0f\n\x07lasts_s\x18\x03 \x01(\x01\x12\x14\n\x07until_s\x18\x04 \x01(\x01H\x00\x88\x01\x01\x12\x0e\n\x06\x64\x65tail\x18\x05 \x01(\tB\n\n\x08_until_s\"!\n\x10ListWaitsRequest\x12\r\n\x05\x61\x66ter\x18\x01 \x01(\x04\"\x87\x01\n\x11ListWaitsResponse\x12\x1e\n\x05waits\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Wait\x12\x0f\n\x07\x63hanges\x18\x02 \x01(\x04\x12\r\n\x05now_s\x18\x03 \x01(\x01\x12\x1d\n\x10outdated_since_s\x18\x04 \x01(\x01H\x00\x88\x01\x01\x42\x13\n\x11_outdated_since_s2O\n\x05Waits\x12\x46\n\tListWaits\x12\x1b.fusion.v1.ListWaitsRequest\x1a\x1c.fusion.v1.ListWaitsResponseB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63luster/rpc/v1/waits.proto\x12\tfusion.v1\"\xcc\x02\n\x04Wait\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\n\n\x02vm\x18\x02 \x01(\t\x12\r\n\x05\x63\x61use\x18\x03 \x01(\t\x12\x0f\n\x07subject\x18\x04 \x01(\t\x12\x0e\n\x06\x66rom_s\x18\x05 \x01(\x01\x12\x11\n\x04to_s\x18\x06 \x01(\x01H\x00\x88\x01\x01\x12\x12\n\x05\x64ue_s\x18\x07 \x01(\x01H\x01\x88\x01\x01\x12\x0e\n\x06\x64\x65tail\x18\x08 \x01(\t\x12\x11\n\tother_key\x18\x0c \x01(\t\x12!\n\x04then\x18\x0e \x03(\x0b\x32\x13.fusion.v1.WaitStep\x12\x10\n\x08\x63uts_off\x18\x0f \x01(\x08\x12\x16\n\x0ethen_fencing_s\x18\x0b \x01(\x01\x12\x14\n\x0cthen_queue_s\x18\t \x01(\x01\x12\x13\n\x0bthen_boot_s\x18\n \x01(\x01\x12#\n\nthen_needs\x18\r \x01(\x0b\x32\x0f.fusion.v1.WaitB\x07\n\x05_to_sB\x08\n\x06_due_s\"m\n\x08WaitStep\x12\r\n\x05\x63\x61use\x18\x01 \x01(\t\x12\x0f\n\x07subject\x18\x02 \x01(\t\x12\x0f\n\x07lasts_s\x18\x03 \x01(\x01\x12\x14\n\x07until_s\x18\x04 \x01(\x01H\x00\x88\x01\x01\x12\x0e\n\x06\x64\x65tail\x18\x05 \x01(\tB\n\n\x08_until_s\"!\n\x10ListWaitsRequest\x12\r\n\x05\x61\x66ter\x18\x01 \x01(\x04\"\x87\x01\n\x11ListWaitsResponse\x12\x1e\n\x05waits\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Wait\x12\x0f\n\x07\x63hanges\x18\x02 \x01(\x04\x12\r\n\x05now_s\x18\x03 \x01(\x01\x12\x1d\n\x10outdated_since_s\x18\x04 \x01(\x01H\x00\x88\x01\x01\x42\x13\n\x11_outdated_since_s2O\n\x05Waits\x12\x46\n\tListWaits\x12\x1b.fusion.v1.ListWaitsRequest\x1a\x1c.fusion.v1.ListWaitsResponseB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,13 +33,13 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'Z\022fusion/v1;fusionv1'
   _globals['_WAIT']._serialized_start=42
-  _globals['_WAIT']._serialized_end=356
-  _globals['_WAITSTEP']._serialized_start=358
-  _globals['_WAITSTEP']._serialized_end=467
-  _globals['_LISTWAITSREQUEST']._serialized_start=469
-  _globals['_LISTWAITSREQUEST']._serialized_end=502
-  _globals['_LISTWAITSRESPONSE']._serialized_start=505
-  _globals['_LISTWAITSRESPONSE']._serialized_end=640
-  _globals['_WAITS']._serialized_start=642
-  _globals['_WAITS']._serialized_end=721
+  _globals['_WAIT']._serialized_end=374
+  _globals['_WAITSTEP']._serialized_start=376
+  _globals['_WAITSTEP']._serialized_end=485
+  _globals['_LISTWAITSREQUEST']._serialized_start=487
+  _globals['_LISTWAITSREQUEST']._serialized_end=520
+  _globals['_LISTWAITSRESPONSE']._serialized_start=523
+  _globals['_LISTWAITSRESPONSE']._serialized_end=658
+  _globals['_WAITS']._serialized_start=660
+  _globals['_WAITS']._serialized_end=739
 # @@protoc_insertion_point(module_scope)

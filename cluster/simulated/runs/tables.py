@@ -34,7 +34,7 @@ COLUMNS = {
     ),
     "vms": (
         *("time_s", "vm", "name", "cluster", "state", "host"),
-        *("cpu_demand_mhz", "cpu_used_mhz", "cpu_ready_s"),
+        *("cpu_demand_mhz", "cpu_used_mhz", "cpu_ready_s", "health"),
     ),
     "tasks": ("time_s", "task", "kind", "entity", "status", "reason", "started_s"),
     "events": (
@@ -197,10 +197,11 @@ class Tables:
                     _figure(vms.cpu_used_mhz[row]),
                     _figure(vms.cpu_ready_s[row]),
                 ]
-        for vm in facts.vms():
+        for vm, health in zip(facts.vms(), facts.vm_healths(), strict=True):
             figures = measured.get((vm.host, vm.number), ["", "", ""])
             names = full_name(vm_id(vm.number)), full_name(vm.spec.name), vm.spec.cluster
-            yield [now_s, *names, vm.state.value, full_name(vm.host) if vm.host else "", *figures]
+            host = full_name(vm.host) if vm.host else ""
+            yield [now_s, *names, vm.state.value, host, *figures, health]
 
     def _tasks(
         self, now_s: float, facts: VrmInspection, full_name: Callable[[str], str]

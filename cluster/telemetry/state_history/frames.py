@@ -11,7 +11,7 @@ takes hardly any room once it is deflated. All numbers are little-endian.
 | 3 | number of hosts that have rows after those of the first frame, since they were added |
 | 1 for each host | ``host_state``: its ``HostDisplayState`` |
 | 1 for each host | load of its processors, 255 is full |
-| 2 for each VM | row of its host, or of the last one that it had; 65535: none yet |
+| 2 for each VM | row of its host; 65535: none |
 | 1 for each VM | ``vm_state``: its ``VmDisplayState`` |
 | 1 for each VM | load of its vCPUs, 255 is full |
 | 1 for each host | what its VMs want of its processors, in per cent; 255 at most |
@@ -20,15 +20,18 @@ takes hardly any room once it is deflated. All numbers are little-endian.
 from __future__ import annotations
 
 import struct
+import zlib
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
 
-from cluster.telemetry.state_history.states import HostDisplayState
+from cluster.telemetry.state_history.states import DOWN, WORKING, HostDisplayState, VmDisplayState
 from fusion.arrays import grown
 
-#: Row of the host of a VM that has had none.
+#: Row of the host of a VM that is on none.
 NO_HOST = 65535
 _HEAD = struct.Struct("<dII")
 
@@ -62,6 +65,16 @@ class Frame:
             host_demand=grown(self.host_demand, count),
         )
 
+    def with_down(self, rows: NDArray[np.int64]) -> Frame:
+        """Return this frame with the VMs of ``rows`` down, if they seem to be working."""
+        if not len(rows):
+            return self
+        rows, states = rows[rows < len(self.vm_state)], self.vm_state.copy()
+        rows = rows[np.isin(states[rows], WORKING)]
+        are_silent = np.isin(self.vm_host[rows], np.flatnonzero(np.isin(self.host_state, [*DOWN])))
+        states[rows] = np.where(are_silent, VmDisplayState.SILENT, VmDisplayState.UNREACHABLE)
+        return replace(self, vm_state=states)
+
     def packed(self, before: Frame, added: int = 0) -> bytes:
         """Return this frame as its difference from ``before``, which has at most as many rows."""
         vms = len(self.vm_state)
@@ -73,6 +86,24 @@ class Frame:
     def _columns(self) -> tuple[NDArray[np.uint8] | NDArray[np.uint16], ...]:
         vms = self.vm_host, self.vm_state, self.vm_load
         return self.host_state, self.host_load, *vms, self.host_demand
+
+
+def unpacked(chunk: bytes, first_hosts: int) -> Iterator[Frame]:
+    """Yield the frames of a deflated chunk. Raises ``ValueError`` if it is damaged."""
+    before, at = Frame.empty(0)._columns(), 0
+    try:
+        data = zlib.decompress(chunk, -15)
+        while at < len(data):
+            time_s, vms, flags = _HEAD.unpack_from(data, at)
+            hosts, columns = first_hosts + (flags >> 8), list[Any]()
+            at += _HEAD.size
+            for size, then in zip((hosts, hosts, vms, vms, vms, hosts), before, strict=True):
+                columns.append(np.frombuffer(data, then.dtype, size, at) ^ grown(then, size))
+                at += columns[-1].nbytes
+            before = tuple(columns)
+            yield replace(Frame(time_s, *(each.copy() for each in columns)), gap=bool(flags & 1))
+    except (zlib.error, struct.error) as error:
+        raise ValueError(str(error)) from None
 
 
 def coarser(load: NDArray[np.uint8]) -> NDArray[np.uint8]:

@@ -56,6 +56,8 @@ class History:
         self._number = 0
         #: For each frame: its instant, and numbers of VMs by display state.
         self.counts: deque[list[float]] = deque()
+        #: Instants at which a host's demand was higher than any before, each with that share.
+        self.demand_peaks: list[list[float]] = []
 
     def add(self, frame: Frame) -> bytes:
         """Keep ``frame``; return it as its difference from the one before."""
@@ -71,6 +73,9 @@ class History:
         self._before = frame
         by_state = np.bincount(frame.vm_state, minlength=len(VmDisplayState)).tolist()
         self.counts.append([round(frame.time_s, _DIGITS), *by_state, int(frame.gap)])
+        demand = int(frame.host_demand.max(initial=0)) / 100
+        if not self.demand_peaks or demand > self.demand_peaks[-1][1]:
+            self.demand_peaks.append([round(frame.time_s, _DIGITS), demand])
         self._trim(frame.time_s)
         return packed
 

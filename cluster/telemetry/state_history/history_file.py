@@ -19,7 +19,7 @@ from fusion.errors import InvalidInput
 
 TABLES, FRAMES = "picture.json", "picture.bin"
 #: Rises when readers come to rely on a new key; see ``cluster.tools.console.upgrades``.
-FORMAT = 2
+FORMAT = 3
 
 
 class HistoryFileWriter:
@@ -94,6 +94,7 @@ class HistoryFileWriter:
         if self._history.counts:
             self._flush(len(self._history.index()))
         self.close()
+        self._tables.facts["demand_peaks"] = self._history.demand_peaks
         document = {
             "format": FORMAT,
             "summary": {},  # comes first, so that lists of runs read only this

@@ -169,6 +169,10 @@ class Recorder:
     async def add_accounts(self, sample: StateSample) -> None:
         """Add waits and accounts to the last sample, once it has the table ``faults``."""
         await self.accounts.follow(sample.frame.time_s, self._waits.waits, sample.patch)
+        # Clients and hosts see some outages that the VRM doesn't, or sooner.
+        if down := self.accounts.down_vms():
+            rows = [row for row, (name, _) in enumerate(self.sampler.vms) if name in down]
+            sample.frame = sample.frame.with_down(np.array(rows, np.int64))
 
     def _learn_clusters(self, frame: Frame, renamed: Sequence[int]) -> None:
         """Give the accounts the cluster of each new or moved VM, as soon as that has a host."""

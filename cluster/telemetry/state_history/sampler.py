@@ -14,10 +14,10 @@ from cluster.telemetry.state_history.states import (
     HOST_DISPLAY_STATES,
     REPORTING,
     VM_DISPLAY_STATES,
+    WORKING,
     HostDisplayState,
     VmDisplayState,
 )
-from fusion.arrays import grown
 
 #: Heartbeat intervals without a report after which a host is shown as silent: one may be late.
 PATIENCE = 1.7
@@ -30,8 +30,7 @@ def _are(shown: Iterable[IntEnum], all_states: type[IntEnum]) -> NDArray[np.bool
 
 #: Tables by display state, which take a tenth of the time of ``np.isin``.
 _REPORT = _are(REPORTING, HostDisplayState)
-_UNHEARD = _are((HostDisplayState.SILENT, HostDisplayState.ISOLATED), HostDisplayState)
-_WORK = _are((VmDisplayState.RUNS, VmDisplayState.MOVES, VmDisplayState.PROTECTED), VmDisplayState)
+_WORK = _are(WORKING, VmDisplayState)
 
 
 class FrameSampler:
@@ -47,7 +46,6 @@ class FrameSampler:
         self._row_of: dict[int, int] = {}  # by number of the VM
         self._gone_s: dict[int, float] = {}  # rows of deleted VMs, with the instants
         self._cpu_mhz = np.ones(0)  # of each VM of the answer
-        self._vm_host = np.zeros(0, np.uint16)
         self._abandoned = set[int]()  # rows of VMs that a failure stopped
         self._kept_s = -np.inf
         #: Name and identity of each VM, by its row.
@@ -85,18 +83,19 @@ class FrameSampler:
         unknown = ~_REPORT[shown]
         share[unknown] = wanted[unknown] = 0.0
         vm_shown, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
-        vm_shown[self._rows], vm_load[self._rows] = self._vms(states, shown)
+        vm_host = np.full(count, NO_HOST, np.uint16)
+        vm_host[self._rows], vm_shown[self._rows], vm_load[self._rows] = self._vms(states, shown)
         # Only now, since the state of a host decides that of its VMs.
         shown[np.array(states.no_quorum_host, np.int64)] = HostDisplayState.NO_QUORUM
         return Frame(
             states.now_s,
             self._by_row(shown, HostDisplayState.ABSENT),
             self._by_row(as_load(share)),
-            self._vm_host.copy(),
+            vm_host,
             vm_shown,
             vm_load,
             self._by_row(as_percent(wanted)),
-        ), renamed
+        ).with_down(self._rows[states.down_vm]), renamed
 
     def _by_row(self, column: NDArray[np.uint8], absent: int = 0) -> NDArray[np.uint8]:
         ordered = np.full(len(self.hosts), absent, np.uint8)
@@ -105,16 +104,13 @@ class FrameSampler:
 
     def _vms(
         self, states: vrm_pb2.States, hosts: NDArray[np.uint8]
-    ) -> tuple[NDArray[np.uint8], NDArray[np.uint8]]:
-        """Return display states and loads of the VMs of ``states``, and remember their hosts."""
+    ) -> tuple[NDArray[np.int64], NDArray[np.uint8], NDArray[np.uint8]]:
+        """Return the host rows, display states and loads of the VMs of ``states``."""
         count = len(self._rows)
         shown = VM_DISPLAY_STATES[np.fromiter(states.vm_state, np.int64, count)]
         host = np.fromiter(states.host_row, np.int64, count)
         placed = host >= 0
-        self._vm_host[self._rows[placed]] = self._order[host[placed]]
         there = np.where(placed, hosts[host], HostDisplayState.IN_USE)
-        runs = (shown == VmDisplayState.RUNS) | (shown == VmDisplayState.MOVES)
-        shown[runs & _UNHEARD[there]] = VmDisplayState.SILENT
         # Its host was given up, and it is about to get another one.
         shown[(shown == VmDisplayState.SILENT) & (there == HostDisplayState.FAILED)] = (
             VmDisplayState.WAITS
@@ -122,7 +118,7 @@ class FrameSampler:
         # The guest of a VM that waits on a host in use has crashed, and is started again there.
         shown[placed & (shown == VmDisplayState.WAITS) & _REPORT[there]] = VmDisplayState.BOOTS
         shown[~placed & (shown == VmDisplayState.BOOTS)] = VmDisplayState.WAITS
-        shown[np.array(states.restarting_vm, np.int64)] = VmDisplayState.WAITS
+        shown[np.array(states.waiting_vm, np.int64)] = VmDisplayState.WAITS
         protected = np.array(states.protected_vm, np.int64)
         shown[protected[shown[protected] == VmDisplayState.RUNS]] = VmDisplayState.PROTECTED
         shown[np.array(states.frozen_vm, np.int64)] = VmDisplayState.FROZEN
@@ -130,11 +126,11 @@ class FrameSampler:
         self._mark_abandoned(states, shown)
         load = as_load(np.fromiter(states.vm_cpu_used_mhz, np.float64, count) / self._cpu_mhz)
         load[~_WORK[shown]] = 0
-        return shown, load
+        return np.where(placed, self._order[host], NO_HOST), shown, load
 
     def _mark_abandoned(self, states: vrm_pb2.States, shown: NDArray[np.uint8]) -> None:
         """Tell VMs that a failure stopped from others; a VRM that started again does not know."""
-        self._abandoned.update(self._rows[states.abandoned_vm].tolist())
+        self._abandoned.update(self._rows[[*states.abandoned_vm, *states.down_vm]].tolist())
         if self._abandoned:
             left = np.isin(self._rows, list(self._abandoned)) & (shown == VmDisplayState.OFF)
             shown[left] = VmDisplayState.ABANDONED
@@ -155,15 +151,10 @@ class FrameSampler:
             if row is None:
                 row = self._row_of[number] = free.pop() if free else len(self.vms)
                 self._gone_s.pop(row, None)
-                if row < len(self._vm_host):
-                    self._vm_host[row] = NO_HOST
-                else:
+                if row == len(self.vms):
                     self.vms.append(("", 0))
             if self.vms[row] != (name, number):
                 self.vms[row] = name, number
                 renamed.append(row)
         self._rows = np.fromiter((self._row_of[number] for number in states.vm_number), np.int64)
-        known = len(self._vm_host)
-        self._vm_host = grown(self._vm_host, len(self.vms))
-        self._vm_host[known:] = NO_HOST
         return renamed

@@ -86,6 +86,6 @@ def launch_end_s(rows: Sequence[Counts]) -> float:
     state = VmDisplayState
     for row in rows:
         booted = count_of(row, state.RUNS) and not count_of(row, state.WAITS, state.BOOTS)
-        if booted or count_of(row, state.SILENT, state.FROZEN, state.ABANDONED):
+        if booted or count_of(row, state.SILENT, state.FROZEN, state.ABANDONED, state.UNREACHABLE):
             return row[0]
     return math.inf

@@ -26,6 +26,7 @@ class VmDisplayState(IntEnum):
     ABANDONED = 10  # stopped by a failure, and not restarted
     FROZEN = 11  # paused by its host, for example without storage
     ELSEWHERE = 12  # off here, since another site serves it
+    UNREACHABLE = 13  # it is running, but is down for its users
 
 
 class HostDisplayState(IntEnum):
@@ -56,6 +57,9 @@ DOWN = frozenset(
         HostDisplayState.NO_QUORUM,
     }
 )
+
+#: Display states of VMs that are working.
+WORKING = (VmDisplayState.RUNS, VmDisplayState.MOVES, VmDisplayState.PROTECTED)
 
 #: Display states of VMs that lose nothing with a host.
 NOT_ON_HOST = (

@@ -41,7 +41,7 @@ def silenced(frame: Frame, row_of: Mapping[str, int], stopped: Iterable[str]) ->
     host_states, host_load = frame.host_state.copy(), frame.host_load.copy()
     host_states[hosts], host_load[hosts] = HostDisplayState.SILENT, 0
     lost = np.isin(frame.vm_host, hosts) & np.isin(
-        frame.vm_state, (VmDisplayState.RUNS, VmDisplayState.MOVES)
+        frame.vm_state, (VmDisplayState.RUNS, VmDisplayState.MOVES, VmDisplayState.UNREACHABLE)
     )
     vm_states = np.where(lost, np.uint8(VmDisplayState.SILENT), frame.vm_state)
     vm_load = np.where(lost, np.uint8(0), frame.vm_load)

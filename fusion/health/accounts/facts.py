@@ -31,7 +31,7 @@ class Facts:
     places: Mapping[str, Sequence[Place]] = field(default_factory=dict)
     #: Periods in which clients had no answers, by VM. Only the accounts of VMs use them.
     gaps: Mapping[str, Periods] = field(default_factory=dict)
-    #: Downtime of VMs, also without a failure as in a reboot. Only experiments know it.
+    #: Downtime of VMs, also without a failure as in a reboot. See also ``cut_off_periods``.
     downtimes: Mapping[str, Periods] = field(default_factory=dict)
     #: The parts of ``downtimes`` in which users could not reach a working guest.
     cuts: Mapping[str, Periods] = field(default_factory=dict)
@@ -48,3 +48,13 @@ class Facts:
     def notice_s(self) -> float:
         """Time within which the VRM knows of a change, also of one that only a renewal shows."""
         return 2 * self.slack_s + self.datacenter.renewal_s
+
+
+def cut_off_periods(waits: Sequence[Wait], datacenter: Datacenter) -> dict[str, Periods]:
+    """Return when the VRM knew VMs to be unreachable. Clients date past outages better."""
+    asked = {vm for client in datacenter.clients for vm in client.vms}
+    found: dict[str, list[tuple[float, float]]] = {}
+    for wait in waits:
+        if wait.cuts_off and (wait.is_open or wait.vm not in asked):
+            found.setdefault(wait.vm, []).append((wait.from_s, wait.to_s))
+    return {**found}

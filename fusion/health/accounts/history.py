@@ -32,7 +32,8 @@ class History(NamedTuple):
         """Whether a guest has failed, a service was down, or a client has missed answers."""
         has_failures = any(it.failures for own in self.record.outages.values() for it in own)
         has_outages = any(it.state.is_outage for own in self.states.values() for it in own)
-        return has_failures or has_outages or any(self.gaps.values())
+        has_cuts = any(wait.cuts_off for wait in self.waits)
+        return has_failures or has_outages or has_cuts or any(self.gaps.values())
 
     @property
     def recent_outages(self) -> list[EndedOutage]:
@@ -45,7 +46,7 @@ class History(NamedTuple):
     @property
     def may_be_down(self) -> bool:
         """Whether any account may be open now. If not, none is, whatever has happened before."""
-        if not self.is_complete:
+        if not self.is_complete or any(wait.cuts_off and wait.is_open for wait in self.waits):
             return True
         return self._is_any_service_down() or self._may_any_vm_be_silent()
 

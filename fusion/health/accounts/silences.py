@@ -60,7 +60,7 @@ class Silences:
         #: Periods in which the port of each VM kept clients out.
         self._blocked: dict[str, _Periods] = {}
         for wait in facts.waits:
-            if wait.cause is WaitCause.NO_NETWORK:
+            if wait.is_of_port:
                 self._blocked.setdefault(wait.vm, []).append((wait.from_s, wait.to_s))
         missed = {vm: list(periods) for vm, periods in self._down.items()}
         for states in facts.states.values():

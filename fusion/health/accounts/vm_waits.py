@@ -96,7 +96,7 @@ class VmWaits:
         of_guest = guest_waits(outages, self._specs.get(silence.vm))
         recorded = [it for it in self._recorded.get(silence.vm, ()) if silence.overlaps(it)]
         isolations = [wait for wait in recorded if wait.cause is WaitCause.ISOLATED]
-        of_port = [wait for wait in recorded if wait.cause is WaitCause.NO_NETWORK]
+        of_port = [wait for wait in recorded if wait.is_of_port]
         decided = [wait for wait in recorded if wait.cause not in _WITH_WORKING_GUEST]
         decided = [wait for wait in decided if not _is_mistaken(wait, of_guest)]
         of_guest = self._with_end_of_reboot(of_guest, decided)
@@ -107,6 +107,8 @@ class VmWaits:
         decided = [with_array_takeover(it, facts) for it in self._with_cuts(decided, outages)]
         of_guest = [with_array_takeover(it, facts) for it in self._with_cuts(of_guest, outages)]
         of_network = list(self._of_network(silence, outages))
+        # The fault behind failed uplinks says more than the VRM does.
+        of_network = of_network or [it for it in recorded if it.cuts_off and not it.is_of_port]
         blocking = of_port if isolations else of_port or of_network
         decided += self._outlasting(silence, blocking, [*decided, *of_guest])
         cuts = facts.cuts.get(silence.vm, ())

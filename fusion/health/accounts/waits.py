@@ -29,6 +29,8 @@ class Wait:
     other_key: str = ""
     #: Steps that have to follow before its VM works again.
     then: tuple[Step, ...] = ()
+    #: Whether its VM is down because of a blocked port. Some ports are blocked by design.
+    cuts_off: bool = False
 
     @property
     def key(self) -> str:
@@ -37,6 +39,11 @@ class Wait:
     @property
     def is_open(self) -> bool:
         return self.to_s == math.inf
+
+    @property
+    def is_of_port(self) -> bool:
+        """Whether port settings keep users out. The subject of failed uplinks is their host."""
+        return self.cause is WaitCause.NO_NETWORK and self.subject == self.vm
 
     @property
     def has_timer(self) -> bool:

@@ -211,6 +211,10 @@ class VrmInspection:
     def vms(self) -> list[VmFact]:
         return [_fact_of(vm) for vm in self._inventory.vms.values()]
 
+    def vm_healths(self) -> list[str]:
+        """Return the health of each of ``vms``."""
+        return [health.value for health in self._core.health.of(self._inventory.vms.values())]
+
     def vms_of(self, numbers: Iterable[int]) -> list[VmFact]:
         """Return the VMs of those ``numbers`` that exist."""
         vms = self._inventory.vms

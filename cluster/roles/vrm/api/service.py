@@ -658,6 +658,5 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         """Return the clusters with these names, or all for an empty list."""
         wanted = names or list(self._inventory.clusters)
         return [
-            messages.cluster_answer(self._inventory, self._inventory.cluster(name))
-            for name in wanted
+            messages.cluster_answer(self._core, self._inventory.cluster(name)) for name in wanted
         ]

@@ -28,7 +28,7 @@ class Shown(NamedTuple):
     """All that an answer is made of, except for the use of processors and disks."""
 
     head: bytes  # the answer without VMs
-    vms: list[tuple[Any, ...]]  # see ``messages.shown_vm``; the number comes first
+    vms: list[tuple[Any, ...]]  # see ``messages.shown_vms``; the number comes first
     ports: list[tuple[Port, ...]]  # of each VM
     places: Places
     definitions: list[int | None]  # their revisions; none if they are not asked for
@@ -118,7 +118,7 @@ class VmLists:
             if first:
                 await self.core.clock.sleep(0)
             some = vms[first : first + CHUNK]
-            messages.add_vms(answer, map(messages.shown_vm, some))
+            messages.add_vms(answer, messages.shown_vms(self.core, some))
             if use:
                 messages.add_use(answer.vms[first:], messages.vm_use(self.core.inventory, some))
 
@@ -147,7 +147,7 @@ class VmLists:
 
     def _shown(self, head: bytes, vms: list[Vm], query: vrm_pb2.ListVmsQuery) -> Shown:
         shown, revision = (
-            list(map(messages.shown_vm, vms)),
+            messages.shown_vms(self.core, vms),
             self.core.inventory.definitions.revision,
         )
         definitions = [revision(vm.number) for vm in vms] if query.definitions else []

@@ -82,6 +82,7 @@ def build(core: Core, datacenter: LaunchedDatacenter, annotations: AnnotationSto
     named = {card.address for card in cards if card.address}
     ports = Ports(core, configuration, named, counters.states)
     switch = DistributedSwitch(core, configuration, ports)
+    core.hooks.swept.follow(lambda: switch.watch.note_uplinks(frozenset(counters.uplinks.failed())))
     parties = [VRM, ARBITER, GATEWAY, *(array.name for array in datacenter.arrays)]
     parts = Parts(
         switch,

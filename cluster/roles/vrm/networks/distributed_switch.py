@@ -45,7 +45,7 @@ class DistributedSwitch:
         #: Mistakes at ports, which faults cause.
         self.mistakes = PortMistakes(core, ports)
         self.sync = HostSync(core, configuration, ports)
-        self.watch = PortWatch(core, self.sync)
+        self.watch = PortWatch(core, self.sync, configuration.initial)
 
     # Ports
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.inventory.records import Vm, name_of
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.networks.host_sync import HostSync
 from fusion.health.accounts.causes import TRUNK_KEY, WaitCause
@@ -29,8 +29,10 @@ Uplinks = frozenset[tuple[str, str]]
 class PortWatch:
     """Tracks the VMs that have a blocked port, by the settings that their hosts have received."""
 
-    def __init__(self, core: Core, sync: HostSync) -> None:
+    def __init__(self, core: Core, sync: HostSync, initial: NetworkConfig) -> None:
         self._core = core
+        self._initial = initial
+        self._failed: Uplinks = frozenset()
         self._is_update_due = False
         self._sync = sync
         #: Rises whenever a port is blocked or unblocked.
@@ -49,6 +51,14 @@ class PortWatch:
         config, port = self._sync.shown(vm, port)
         return self._states(config, failed).of(port)
 
+    def note_uplinks(self, failed: Uplinks) -> None:
+        """Take the uplinks that hosts report as failed."""
+        changed, self._failed = failed ^ self._failed, failed
+        inventory = self._core.inventory
+        for host in filter(None, map(inventory.known_host, sorted({name for name, _ in changed}))):
+            for vm in inventory.vms_on(host):
+                self._update(vm)
+
     def _states(self, config: NetworkConfig, failed: Uplinks = frozenset()) -> PortStates:
         key = id(config), failed
         if key not in self._cache:
@@ -59,7 +69,7 @@ class PortWatch:
 
     def _update(self, vm: Vm) -> None:
         config, ports = self._sync.received(vm)
-        states = tuple(map(self._states(config).of, ports))
+        states = tuple(map(self._states(config, self._failed).of, ports))
         before = self._blocked.pop(vm.number, None)
         if any(state.blocks_vm for state in states):
             self._blocked[vm.number] = states
@@ -84,11 +94,23 @@ class PortWatch:
             if vm is None or not first.blocks_vm:
                 continue
             if vm.works or vm.state is VmState.UNKNOWN:  # on a host that is cut off
-                is_stale = self._sync.is_out_of_sync(vm.host)
-                detail = first.clause + (" on a host that is out of sync" if is_stale else "")
-                wait = Wait(vm.name, WaitCause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail)
-                if first is PortState.VLAN_NOT_CARRIED:
-                    config, ports = self._sync.received(vm)
-                    if ports and (missing := self._states(config).missing_vlan(ports[0])):
-                        wait = replace(wait, detail=missing, other_key=TRUNK_KEY)
-                waits.append(wait)
+                config, ports = self._sync.received(vm)
+                waits += (self._wait_of(vm, config, port, first) for port in ports[:1])
+
+    def _wait_of(self, vm: Vm, config: NetworkConfig, port: Port, state: PortState) -> Wait:
+        is_stale = self._sync.is_out_of_sync(vm.host)
+        detail = state.clause + (" on a host that is out of sync" if is_stale else "")
+        is_of_uplinks = self._failed and not self._states(config).of(port).blocks_vm
+        subject = name_of(vm.host) if is_of_uplinks else vm.name
+        wait = Wait(vm.name, WaitCause.NO_NETWORK, subject, FIRST_SEEN, detail=detail)
+        if state is PortState.VLAN_NOT_CARRIED:
+            missing = self._states(config, self._failed).missing_vlan(port)
+            wait = replace(wait, detail=missing or detail, other_key=TRUNK_KEY)
+        return replace(wait, cuts_off=not self._is_closed_by_design(port))
+
+    def _is_closed_by_design(self, port: Port) -> bool:
+        """Return whether the datacenter file keeps users from ``port``, as from a private VLAN."""
+        plain = replace(port, up=True, vlan=None, refuses_clients=False, security_groups=())
+        return (
+            self._initial.has_groups_of(plain) and self._states(self._initial).of(plain).blocks_vm
+        )

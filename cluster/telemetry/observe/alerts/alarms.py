@@ -10,6 +10,7 @@ from collections.abc import Iterable
 
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
 from cluster.telemetry.observe.alerts.causes import GENERIC_ALERT, queried
+from cluster.telemetry.observe.alerts.outages import down_vms
 from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.timing import RuleTimes
 
@@ -61,8 +62,7 @@ def alarm_alert(matcher: str, times: RuleTimes, past: LastKnown) -> Alert:
     uncovered = f'{raised},alarm!~"{_any_of(OWN_ALERTS)}"'
     # Such an alarm can outlast the outage, or be about a VM whose outages nobody counts.
     without_outage = (
-        f'{raised},alarm=~"{_any_of(of_outages)}"}}'
-        f" unless on (vm_name) fusion_vrm_vm_down{{{matcher}}}"
+        f'{raised},alarm=~"{_any_of(of_outages)}"}} unless on (vm_name) {down_vms(matcher)}'
     )
     # The level of an alarm and the host of a VM can change, which would restart the alert.
     of_vms = (

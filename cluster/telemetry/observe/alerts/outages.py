@@ -28,6 +28,11 @@ def _of_services(metric: str, matcher: str) -> str:
     return f'label_replace({metric}{{{matcher},kind="service"}}, "service", "$1", "name", "(.*)")'
 
 
+def down_vms(matcher: str) -> str:
+    """Return the VMs that are down, except for reasons that have alerts of their own."""
+    return f'fusion_vrm_vm_down{{{matcher},reason!~"guest-fault|no-storage"}}'
+
+
 def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
     """Return an alert for each sort of outage in ``fusion.health.verdict``."""
     matcher = f'datacenter="{datacenter}"'
@@ -81,7 +86,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
         Alert(
             "FusionVmDown",
             AlertSeverity.CRITICAL,
-            f"max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{{{matcher}}}) == 1"
+            f"max by (datacenter, cluster, vm, vm_name) ({down_vms(matcher)}) == 1"
             f" unless on (vm) ({works_on_silent_host})",
             "{{ $labels.vm_name }} is down",
             f"It should be running, but isn't working.{_outage_sentence('vm', 'vm_name')} 'fusion "

@@ -33,14 +33,14 @@ def _per_second(lost: str, clock: str) -> str:
     return f"({lost} / on () group_left () ({_growth(clock)} > 0))"
 
 
-def _accounted_loss(accounts: str, by: str = "") -> str:
+def _accounted_loss(accounts: str, by: str = "", but: str = "") -> str:
     """Return the downtime per second that accounts have added in the last step, if they have any.
 
     Their sums are no counters: a series begins with its first outage, and seconds can move to
-    another cause.
+    another cause. ``but`` is a clause that leaves series out.
     """
     lost = f"fusion_outage_lost_seconds{{{accounts}}}"
-    now, before = f"sum by ({by}) ({lost})", f"sum by ({by}) ({lost} offset $__interval)"
+    now, before = (f"sum by ({by}) ({lost}{at}{but})" for at in ("", " offset $__interval"))
     # After a power cut, each reading of all VMs' accounts takes long.
     at_first = f"0 * {now}" if by else "vector(0)"
     added = f"({now} - ({before} or {at_first}) > {_ROUNDING_S})"
@@ -64,17 +64,28 @@ def _services() -> str:
 
 
 def _vms() -> str:
-    switched_on = f'sum(fusion_vrm_vms{{{IN_CLUSTERS}, state!~"stopped|hibernated"}})'
-    left_off = f'count(fusion_vrm_vm_down{{{IN_CLUSTERS}, reason="off"}})'
-    should_run = f"({switched_on} + {left_off} or {switched_on})"
-    down = f"count(fusion_outage_began_seconds{{{OF_VMS}}})"
-    without_power = f'count(fusion_outage_began_seconds{{{OF_VMS}, cause="site-down"}})'
+    """Return the share of the VMs that should run which neither the VRM nor an account has down."""
+
+    def by_name(series: str) -> str:
+        return relabelled(series, "name", "${1}", "vm_name", "(.+)")
+
+    should_run = f'sum(fusion_vrm_vms_by_health{{{IN_CLUSTERS}, health!="at-rest"}})'
+    of_vms = f'{OF_VMS}, cluster!=""'  # guest clusters have accounts too
+    unplanned = f'{of_vms}, cause!="order"'
+    but_at_rest = f" unless on (name) {by_name(f'fusion_vrm_vm_at_rest{{{HERE}}}')}"
+    down = f"count(fusion_outage_began_seconds{{{unplanned}}}{but_at_rest})"
+    known = by_name(f'fusion_vrm_vm_down{{{IN_CLUSTERS}, reason!="silent"}}')
+    accounted = f"fusion_outage_began_seconds{{{OF_VMS}}}"
+    # Accounts have the seconds of an outage that has just ended, which the VRM may not know yet.
+    just_ended = f"{accounted} offset $__interval"
+    only_known = f"count({known} unless on (name) ({accounted} or {just_ended}))"
+    without_power = f'count(fusion_outage_began_seconds{{{of_vms}, cause="site-down"}})'
     # A power cut can outlast the VRM's last known count.
     total = f"({last_known(should_run)} or {without_power})"
-    with_outage = _rest(f"{_accounted_loss(OF_VMS)} / {total}")
-    in_a_pause = _rest(f"{down} / {total}")
-    all_work = f"1 + 0 * {switched_on}"
-    return f"{with_outage} or {in_a_pause} or {all_work}"
+    # In a pause, no downtime is added.
+    lost = f"({_accounted_loss(unplanned, but=but_at_rest)} or {down} or 0 * {should_run})"
+    share = _rest(f"({lost} + ({only_known} or vector(0))) / ({total} > 0)")
+    return f"{share} or 1 + 0 * {should_run}"
 
 
 def _this_vm() -> str:

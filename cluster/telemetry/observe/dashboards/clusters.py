@@ -38,7 +38,7 @@ CLUSTERS_NOW = Table(
         Column(_TOLERANCE, "survives host loss", states=_ANSWERS),
         Column(_count("fusion_vrm_hosts", "normal"), "hosts in use"),
         Column(_count("fusion_vrm_hosts", FAILED_STATES), "failed", thresholds=ANY_IS_BAD),
-        Column(_count("fusion_vrm_vms", "running|migrating"), "VMs"),
+        Column(f'sum by (cluster) (fusion_vrm_vms_by_health{{{IN_CLUSTERS}, health="up"}})', "VMs"),
         Column(_CPU_USE, "CPU use", Unit.RATIO, FULLNESS, bar=True),
         Column(_VCPUS_PER_CORE, "vCPUs per core", decimals=2),
         Column(_MEMORY_USE, "memory use", Unit.RATIO, FULLNESS, bar=True),

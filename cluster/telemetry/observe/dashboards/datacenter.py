@@ -83,16 +83,15 @@ _OVERVIEW = PanelRow(
         ),
         Stat(
             "VMs running",
-            "VMs with a running guest according to the VRM, including migrating ones.",
-            (Query(f'sum(fusion_vrm_vms{{{IN_CLUSTERS}, state=~"running|migrating"}})', "VMs"),),
+            "VMs that are working and reachable according to the VRM, including migrating ones.",
+            (Query(f'sum(fusion_vrm_vms_by_health{{{IN_CLUSTERS}, health="up"}})', "VMs"),),
             Unit.NUMBER,
             width=3,
             absent=NO_VRM,
         ),
         Stat(
             "VMs lost or frozen",
-            "VMs that should be running, but are frozen, not responding, restarting, off after a "
-            "failure, or waiting for VMs that their guests depend on.",
+            "VMs that should be running, but are down or on a host that is not responding.",
             (
                 Query(
                     f"count(max by (vm) (fusion_vrm_vm_down{{{IN_CLUSTERS}}}))"

@@ -13,7 +13,7 @@ from cluster.telemetry.state_history.sections.services import Services
 from cluster.telemetry.state_history.source import Row, end_of, fault_of
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.guest_record.record import GuestRecord
-from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.facts import Facts, cut_off_periods
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import AFTER_INSTANT_S, InjectedFault
 from fusion.spec import Datacenter
@@ -78,14 +78,16 @@ class FactSources:
             for key, fault in self._faults.items()
             if fault.to_s + AFTER_INSTANT_S >= earliest_s
         }
+        waits = [it for it in waits if it.to_s >= (horizon.of(it.vm) if it.vm else earliest_s)]
         facts = Facts(
             datacenter=self._datacenter,
             now_s=now_s,
             states=self._services.keep_states(horizon.of) if self._services else {},
-            waits=[it for it in waits if it.to_s >= (horizon.of(it.vm) if it.vm else earliest_s)],
+            waits=waits,
             guests=await self._read_guests(now_s, horizon),
             places=self._record.places if self._record else {},
             gaps=self._keep_gaps(horizon),
+            downtimes=cut_off_periods(waits, self._datacenter),
             faults=list(self._faults.values()),
         )
         return self._moves.add_to(facts)

@@ -75,6 +75,11 @@ def account_row(outage: OutageAccount, facts: Facts, estimates: Sequence[Row]) -
     }
 
 
+def is_outage(phase: Row) -> bool:
+    """Return whether a VM should have been running in a phase: no operator had stopped it."""
+    return bool(phase["cause"] != WaitCause.ORDER)
+
+
 def phase_row(cause: WaitCause, text: str, from_s: float, to_s: float, weight: float = 1.0) -> Row:
     """Return a phase in which the share ``weight`` of the users had no answers."""
     return {

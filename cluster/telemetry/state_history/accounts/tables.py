@@ -7,7 +7,12 @@ from collections.abc import Sequence
 
 from cluster.telemetry.metrics.outages import OutageFigures
 from cluster.telemetry.state_history.accounts.fact_sources import FactSources, Horizon
-from cluster.telemetry.state_history.accounts.rows import account_row, estimate_row, wait_row
+from cluster.telemetry.state_history.accounts.rows import (
+    account_row,
+    estimate_row,
+    is_outage,
+    wait_row,
+)
 from cluster.telemetry.state_history.accounts.totals import AccountTotals
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.source import Row, end_of
@@ -68,6 +73,12 @@ class AccountTables:
 
     def set_cluster(self, vm: str, cluster: str) -> None:
         self._totals.cluster_of[vm] = cluster
+
+    def down_vms(self) -> set[str]:
+        """Return the VMs with an open outage, as of the last calculation."""
+        lasting = (row for row in self._unsettled.values() if row["ended"] is None)
+        of_vms = (row for row in lasting if row["kind"] == AccountKind.VM)
+        return {row["name"] for row in of_vms if is_outage(row["phases"][-1])}
 
     def figures(self) -> OutageFigures:
         """Return the sums of all accounts, as of their last calculation."""

@@ -16,6 +16,7 @@ from cluster.telemetry.state_history.health.course import (
 from cluster.telemetry.state_history.health.downtimes import downtimes_of
 from cluster.telemetry.state_history.health.failures import failure_rows
 from cluster.telemetry.state_history.health.losses import platform_losses
+from cluster.telemetry.state_history.health.running_totals import running_totals
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
 from cluster.telemetry.state_history.source import Counts, Row, Source, launch_end_s, written
@@ -89,4 +90,5 @@ def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
     patch = Patch({"health": {}, "outages": {}, "downtimes": {}})
     HealthTables().add(source, source.counts, patch)
     tables, facts = document["tables"] | patch.tables, patch.facts | document["facts"]
+    facts["totals"] = running_totals(source)
     return {**document, "tables": tables, "facts": facts}

@@ -4,6 +4,7 @@
  * @import { Plan } from "./plan.js"
  * @import { Run } from "./run.js"
  */
+import { hostBefore } from "./run.js";
 
 const LASTS_S = 3, MOST_LINES = 40;
 
@@ -30,7 +31,10 @@ export function drawFlights(c, palette, run, index, plan) {
   for (let i = index; i > 0 && now.time - frames[i].time < LASTS_S; i--) {
     const { vmHost, time } = frames[i], before = frames[i - 1].vmHost;
     for (let vm = 0; vm < before.length; vm++)
-      if (vmHost[vm] !== before[vm] && before[vm] < all && vmHost[vm] < all) moves.push([before[vm], vmHost[vm], now.time - time]);
+      if (vmHost[vm] !== before[vm] && vmHost[vm] < all) {
+        const from = hostBefore(frames, i, vm);
+        if (from < all && from !== vmHost[vm]) moves.push([from, vmHost[vm], now.time - time]);
+      }
   }
   c.lineCap = "round";
   c.strokeStyle = c.fillStyle = palette.accent;

@@ -14,7 +14,6 @@ import { isStale, nothing, noteOf, stateOf } from "./notes.js";
 import { Orders } from "./orders.js";
 import { keepPlace } from "./place.js";
 import { Playback } from "./playback.js";
-import { shownFrame } from "./reachability.js";
 import { lacking, Recorded } from "./recorded.js";
 import { indexAt } from "./run.js";
 import { Nav } from "./shell/nav.js";
@@ -70,7 +69,7 @@ function drawNow() {
   // The present is there at once. Without a connection, the note says so.
   for (const each of [run, other]) each?.reach(time).then((came) => came && draw(), () => {});
   learnNames(other ? [run, other] : [run]);
-  const index = indexAt(run, time), frame = shownFrame(run, index);
+  const index = indexAt(run, time), frame = run.frames[index];
   /** @type {Page} */
   const page = { run, other, runs: source.runs ?? null, problem: source.problem ?? "", index, frame, time, state, go,
     trouble: source.trouble ?? null, host: run.about.hosts.indexOf(state.host ?? ""), can: false };

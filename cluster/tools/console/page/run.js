@@ -2,7 +2,7 @@
  * A datacenter over time. A frame has a column for each figure, never an object per VM.
  * `cluster/telemetry/state_history/frames.py` has the format.
  * @typedef {{ time: number, gap: boolean, hostState: Uint8Array, hostLoad: Uint8Array, vmHost: Uint16Array,
- *   vmState: Uint8Array, vmLoad: Uint8Array, hostDemand: Uint8Array, count: Uint32Array, unreachable?: number }} Frame
+ *   vmState: Uint8Array, vmLoad: Uint8Array, hostDemand: Uint8Array, count: Uint32Array }} Frame
  *
  * Constant facts, and each table as a list; the sections in `cluster/telemetry/state_history/sections/` have their rows.
  * @typedef {{ datacenter: string, source: string, starts: number | null, interval: number, speed: number,
@@ -30,8 +30,10 @@ export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY
 
 /** VMs that work, also those that move or have a standby. @param {ArrayLike<number>} count */
 export const working = (count) => count[RUNS] + count[MOVES] + count[PROTECTED];
-/** VMs that should work and do not. Those that an operator stopped are none. @param {ArrayLike<number>} count */
-export const affectedVms = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED] + count[FROZEN];
+/** States of VMs that should work and do not, as the timeline stacks them. */
+export const AFFECTED = [ABANDONED, BOOTS, WAITS, LOST, FROZEN, UNREACHABLE];
+/** Their number. In a row of `counts`, states begin at `first`. @param {ArrayLike<number>} count */
+export const affectedVms = (count, first = 0) => AFFECTED.reduce((sum, state) => sum + count[first + state], 0);
 /** Whether a failure keeps a host from its work. @param {number} displayState */
 export const isDown = (displayState) => displayState === SILENT || displayState === FAILED || displayState === ISOLATED || displayState === NO_QUORUM;
 /** Whether `fusion status` counts a host as normal. @param {number} displayState */
@@ -40,9 +42,7 @@ export const isInUse = (displayState) => displayState === IN_USE || displayState
 export const troubleOf = (displayStates) => (new Set(displayStates).size > 1 ? "affected" : displayStates[0] === NO_QUORUM ? "without quorum" : HOST_STATES[displayStates[0]]);
 /** Whether a host says how much it has to do. @param {number} displayState */
 export const reports = (displayState) => displayState === IN_USE || displayState === MAINTENANCE || displayState === STORAGE_LESS;
-/** States that recorded frames have. `reachability.js` adds the last one. */
-const RECORDED_STATES = UNREACHABLE;
-const HEAD = 16;
+const HEAD = 16, NO_HOST = 65535;
 /** Frames of the last minutes in memory: as many as fit, and no more. Those around a playhead that went back come on top. */
 const KEPT = 900, KEPT_BYTES = 48e6;
 /** Seconds for the timeline; the server keeps an hour. */
@@ -73,7 +73,7 @@ export class Reader {
     const { buffer } = own, bytesOf = (/** @type {number} */ i) => new Uint8Array(buffer, columns[i][0], columns[i][1]), frame = {
       time: view.getFloat64(0, true), gap: view.getUint8(12) === 1, hostState: this.ofAll(bytesOf(0), ABSENT), hostLoad: this.ofAll(bytesOf(1), 0),
       vmHost: new Uint16Array(buffer, 2 * hosts, vms), vmState: bytesOf(3), vmLoad: bytesOf(4),
-      hostDemand: this.ofAll(bytesOf(5), 0), count: new Uint32Array(RECORDED_STATES),
+      hostDemand: this.ofAll(bytesOf(5), 0), count: new Uint32Array(STATES.length),
     };
     for (let vm = 0; vm < vms; vm++) frame.count[frame.vmState[vm]]++;
     this.before = { bytes: own, columns };
@@ -266,6 +266,13 @@ export function byHost(frame, hosts) {
   const next = start.slice();
   for (let vm = 0; vm < vmHost.length; vm++) if (vmHost[vm] < hosts && vmState[vm] !== GONE) rows[next[vmHost[vm]]++] = vm;
   return { start, rows };
+}
+
+/** The host that a VM was on before a frame, also if it has waited for another since. @param {Frame[]} frames @param {number} index @param {number} vm */
+export function hostBefore(frames, index, vm) {
+  let at = index - 1;
+  while (at > 0 && frames[at].vmState[vm] === WAITS && frames[at].vmHost[vm] === NO_HOST) at--;
+  return frames[at].vmHost[vm] ?? NO_HOST;
 }
 
 /** The last frame at or before a time. @param {{ frames: Frame[] }} run @param {number} time */

@@ -8,7 +8,7 @@ import { labelsOf } from "./charts/axis.js";
 import { number } from "./format.js";
 import { short } from "./names.js";
 import { downtimes, serviceRows, totalsOf } from "./health.js";
-import { ABANDONED, BOOTS, FROZEN, LOST, WAITS } from "./run.js";
+import { ABANDONED, AFFECTED, affectedVms, BOOTS, WAITS } from "./run.js";
 import { news } from "./words.js";
 
 const LEFT = 6, RIGHT = 96;
@@ -28,7 +28,7 @@ export function timeAt(run, canvas, px) {
 const NONE = new Array(20).fill(0);
 
 /** VMs without service, of a row with an instant and numbers of VMs by state. @param {number[]} row */
-const stopped = (row) => row[LOST + 1] + row[WAITS + 1] + row[BOOTS + 1] + row[ABANDONED + 1] + (row[FROZEN + 1] ?? 0);
+const stopped = (row) => affectedVms(row, 1);
 
 /** For each pixel the second in which most VMs stood still: short outages stay visible in long runs. @param {Run} run @param {number} width */
 function worst({ counts, first, last }, width) {
@@ -76,9 +76,9 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, hasAxis =
     if (!row) continue;
     let base = bottom;
     c.globalAlpha = at > present || row[0] < launched ? .3 : 1;
-    for (const [state, colour] of /** @type {const} */ ([[ABANDONED, palette.lost], [BOOTS, palette.boots], [WAITS, palette.waits], [LOST, palette.lost], [FROZEN, palette.lost]])) {
+    for (const state of AFFECTED) {
       const part = Math.min(base - top, row[state + 1] / most * (bottom - top));
-      c.fillStyle = colour;
+      c.fillStyle = state === BOOTS ? palette.boots : state === WAITS ? palette.waits : palette.lost;
       if (part && (state !== ABANDONED || at % 3)) c.fillRect(at, base - part, 1, part);
       base -= part;
     }

@@ -6,6 +6,7 @@ from typing import Any
 
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
+from cluster.telemetry.state_history.frames import NO_HOST
 from cluster.telemetry.state_history.sampler import FrameSampler
 from cluster.telemetry.state_history.states import HostDisplayState, VmDisplayState
 
@@ -71,6 +72,7 @@ def test_vms_that_somebody_stopped_are_no_failures() -> None:
         (pb.VM_STATE_RUNNING, 4),
         protected_vm=[1],
         abandoned_vm=[3],
+        down_vm=[3, 6],
     )
     frame, renamed = FrameSampler(HOSTS, interval_s=1.0).take(answer)
     assert renamed == list(range(8))
@@ -82,8 +84,9 @@ def test_vms_that_somebody_stopped_are_no_failures() -> None:
         VmDisplayState.PAUSED,
         VmDisplayState.HIBERNATED,
         VmDisplayState.SILENT,
-        VmDisplayState.SILENT,
+        VmDisplayState.RUNS,  # a late report alone is no outage
     ]
+    assert frame.vm_host[2] == NO_HOST
 
 
 def test_a_vrm_that_started_again_changes_no_look() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from types import SimpleNamespace
 
 import numpy as np
@@ -12,6 +13,7 @@ from cluster.telemetry.state_history.recorder import Recorder, StateSample
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.states import VmDisplayState
 from cluster.tools.console.live import LiveState
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 from tests.support.stand_ins import stands_in_for
 
@@ -25,7 +27,7 @@ class Calm:
     async def add_accounts(self, sample: StateSample) -> None:
         """Add none."""
 
-    async def take_sample(self, now_s: float) -> StateSample:
+    async def take_sample(self, now_s: float, faults: Sequence[Fault] = ()) -> StateSample:
         hosts = Frame.empty(2)
         vms = np.array([0, 1, 1], np.uint16), np.full(3, VmDisplayState.RUNS, np.uint8)
         seen = Frame(now_s, hosts.host_state, hosts.host_load, *vms, *np.zeros((2, 3), np.uint8))

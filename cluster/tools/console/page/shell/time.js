@@ -3,14 +3,14 @@
 /** @import { Run } from "../run.js" */
 import { pairsAt } from "../fault_tolerance.js";
 import { clock, plural } from "../format.js";
-import { BOOTS, FROZEN, GONE, LOST, MOVES, STATE_SIGNS, STATES, UNREACHABLE, WAITS } from "../run.js";
+import { affectedVms, BOOTS, FROZEN, GONE, LOST, MOVES, STATE_SIGNS, STATES, UNREACHABLE, WAITS } from "../run.js";
 import { drawStrip, timeAt } from "../strip.js";
 import { h } from "../ui.js";
 import { strips } from "../views/runs.js";
 
 const SPEEDS = [1, 5, 20];
 /** States that the timeline shows; the map needs a key for all of them. */
-const OUT = [LOST, WAITS, BOOTS, FROZEN];
+const OUT = [LOST, WAITS, BOOTS, FROZEN, UNREACHABLE];
 
 /**
  * @param {Page} page
@@ -46,12 +46,12 @@ export function Time({ run, other, frame, time, state, go }, playback) {
       state.at != null
         && h("button.button", { onclick: () => playback.stop(null) }, run.live ? "Now" : "End"),
       h("div.key", map ? h("span", h("i.ramp"), "VM load") : "VMs not running:",
-        [...STATES.keys()].filter((displayState) => (map ? displayState > 0 && displayState !== GONE && (displayState <= MOVES || (displayState === UNREACHABLE ? frame.unreachable : frame.count[displayState])) : OUT.includes(displayState))).map(sign),
+        [...STATES.keys()].filter((displayState) => (map ? displayState > 0 && displayState !== GONE && (displayState <= MOVES || frame.count[displayState]) : OUT.includes(displayState))).map(sign),
         map && pairsAt(run, time).some(({ standby }) => standby) && h("span", h("i.sign.standby"), "FT standby"))),
     h("div.strip",
       h("canvas", { role: "slider", tabindex: 0, "aria-label": "Time", "aria-valuemin": Math.floor(run.first),
         "aria-valuemax": Math.ceil(run.last), "aria-valuenow": Math.round(time),
-        "aria-valuetext": `${now}, ${plural(frame.count[LOST], "VM")} not responding`, onpointerdown: seek, onpointermove: seek,
+        "aria-valuetext": `${now}, ${plural(affectedVms(frame.count), "VM")} not running`, onpointerdown: seek, onpointermove: seek,
         paint: (/** @type {HTMLCanvasElement} */ canvas) => drawStrip(canvas, run, time, { ...above[1], hasAxis: !below }) }),
       below
         && h("canvas.second", { onpointerdown: seek, onpointermove: seek,

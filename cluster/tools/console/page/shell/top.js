@@ -3,7 +3,7 @@ import { number, plural } from "../format.js";
 import { healthAt } from "../health.js";
 import { NewVmButton } from "../menu.js";
 import { answers, servicesAt } from "../panels/services.js";
-import { ABANDONED, ABSENT, affectedVms, BOOTS, ELSEWHERE, FROZEN, HIBERNATED, isDown, isInUse, LOST, OFF, PAUSED, STORAGE_LESS, troubleOf, WAITS, working } from "../run.js";
+import { ABANDONED, ABSENT, affectedVms, BOOTS, ELSEWHERE, FROZEN, HIBERNATED, isDown, isInUse, LOST, OFF, PAUSED, STORAGE_LESS, troubleOf, UNREACHABLE, WAITS, working } from "../run.js";
 import { isLight, switchTheme } from "../theme.js";
 import { h } from "../ui.js";
 import { Find } from "./find.js";
@@ -46,12 +46,12 @@ function Hosts(page) {
 
 /** @param {Page} page */
 function Vms(page) {
-  const { run: { about }, frame: { count, unreachable = 0 }, time } = page, resting = count[OFF] + count[PAUSED] + count[HIBERNATED],
+  const { run: { about }, frame: { count }, time } = page, unreachable = count[UNREACHABLE], resting = count[OFF] + count[PAUSED] + count[HIBERNATED],
     all = working(count) + affectedVms(count) + resting;
   if (isUnknown(page)) return Figure("VMs", null, all, unreachable > 0 && `${number(unreachable)} unreachable`);
   const launches = about.launch_end == null || time < about.launch_end,
     troubles = Object.entries({ "not responding": count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], down: count[ABANDONED], unreachable }).filter(([, n]) => n);
-  return Figure("VMs", working(count) - unreachable, all, !launches && troubles.length > 0 && `${number(affectedVms(count) + unreachable)} ${troubles.length > 1 ? "affected" : troubles[0][0]}`,
+  return Figure("VMs", working(count), all, !launches && troubles.length > 0 && `${number(affectedVms(count))} ${troubles.length > 1 ? "affected" : troubles[0][0]}`,
     count[ELSEWHERE] > 0 ? `${number(count[ELSEWHERE])} at ${about.other_site || "the other site"}` : resting ? `${number(resting)} ${resting === count[OFF] ? "stopped" : "not in use"}` : "");
 }
 

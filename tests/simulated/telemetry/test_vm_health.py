@@ -1,0 +1,114 @@
+"""All views take the VRM's word on which VMs should be running, and which of them are down."""
+
+import csv
+import json
+
+import pytest
+
+from cluster import Datacenter
+from cluster.cli.terminal.tables import vm_phrase
+from cluster.files.datacenter import load
+from cluster.telemetry.state_history.history_file import TABLES
+from cluster.tools.console.catalog import read
+from fusion.errors import FusionError
+from tests.released.interfaces import DATA
+from tests.support.monitoring.page_values import needs_node, page_values
+from tests.support.monitoring.read_metrics import WorldMetrics, values
+from tests.support.worlds.simulations import simulate
+
+VM = {"vcpus": 1, "memory": "12GiB", "boot": "2s"}
+TIGHT = {
+    "hosts": [{"name": "h{}", "count": 2, "cores": 16, "memory": "32GiB"}],
+    "vms": [VM | {"name": "a{}", "count": 4, "initial_host": ["h1", "h1", "h2", "h2"]}],
+}
+SWITCHED = TIGHT | {
+    "networks": {"port_groups": [{"name": "office", "vlan": 10}]},
+    "vms": [TIGHT["vms"][0] | {"nics": [{"port_group": "office"}]}],
+}
+
+
+def healths(dc):
+    return {vm.name: vm.health for vm in dc.vms}
+
+
+def test_a_vm_without_room_is_waiting_and_counts_towards_the_total(tmp_path):
+    (tmp_path / "dc.yaml").write_text(json.dumps(TIGHT))
+    with simulate(load(str(tmp_path / "dc.yaml"))) as dc:
+        metrics = WorldMetrics(dc)
+        dc.vms.create("off", memory="12GiB")
+        dc.fault("host_crash", "h1")
+        dc.run(40)
+        listed = [vm_phrase(vm) for vm in dc._driver.read(lambda it: it.vms())]
+        assert listed == ["waiting", "waiting", "running", "running", "stopped"]
+        assert (dc.vms["a1"].state, dc.vms["a1"].health) == ("stopped", "waiting")
+        assert [(it.vms_up, it.vms_down) for it in dc.clusters] == [(2, 2)]
+        counts = values(metrics.of("vrm"), "fusion_vrm_vms_by_health", "health")
+    assert {key: n for key, n in counts.items() if n} == {"up": 2, "waiting": 2, "at-rest": 1}
+
+
+@pytest.mark.parametrize(
+    ("fault", "targets", "down"),
+    [("wrong_vlan", ["a1"], {"a1"}), ("uplink_down", ["h1.eth0"], {"a1", "a2"})],
+)
+def test_an_unreachable_vm_is_down_without_clients(fault, targets, down):
+    with Datacenter.simulate(SWITCHED) as dc:
+        with dc.fault(fault, *targets):
+            dc.run(10)
+            assert {vm for vm, health in healths(dc).items() if health == "unreachable"} == down
+            status = dc.status()
+            assert (status.health.level, {it.name for it in status.accounts}) == ("outage", down)
+        dc.run(10)
+        assert set(healths(dc).values()) == {"up"}
+        assert not dc.status().accounts
+        assert {it.name: it.lost_s for it in dc.outages()} == pytest.approx(
+            dict.fromkeys(down, 10), abs=2
+        )
+
+
+@needs_node
+def test_the_page_looks_up_peaks_and_totals_and_gives_a_stopped_vm_no_host(tmp_path):
+    with Datacenter.simulate(SWITCHED) as dc:
+        dc.vms["a4"].stop(mode="force")
+        for vms, lasts_s in ((["a1"], 5), (["a1", "a2"], 12)):
+            with dc.fault("wrong_vlan", *vms):
+                dc.run(lasts_s)
+                during_s = dc.now - 1
+            dc.run(6)
+        lost_s = {it.name: it.lost_s for it in dc.outages()}
+        dc.write_run(tmp_path / "run")
+        during, end = page_values(tmp_path / "run", [during_s, dc.now])
+    assert (during["running"], during["affected"], during["now"]) == (1, 2, 2)
+    assert (during["vms"]["a1"], during["vms"]["a4"]) == (["unreachable", "h1"], ["stopped", None])
+    assert (end["now"], end["most"], end["faults"]) == (0, 2, 2)
+    assert end["lost"] == pytest.approx(sum(lost_s.values()), abs=0.01)
+    assert end["back"] == end["longest"] == pytest.approx(lost_s["a2"], abs=0.01)
+    with (tmp_path / "run" / "hosts.csv").open(encoding="utf-8") as file:
+        rows = [row for row in csv.DictReader(file) if row["cpu_capacity_mhz"]]
+    peak = max(float(row["cpu_demand_mhz"]) / float(row["cpu_capacity_mhz"]) for row in rows)
+    assert end["fullest"] == pytest.approx(peak, abs=0.01)
+
+
+@needs_node
+def test_an_older_record_gets_its_peaks():
+    record = DATA / "record-9de41679"
+    counts = json.loads((record / TABLES).read_text("utf-8"))["counts"]
+    assert [row[0] for row in read(record).document["counts"]] == [row[0] for row in counts]
+    (end,) = page_values(record, [counts[-1][0]])
+    assert end["fullest"] > 0
+
+
+def test_a_vm_whose_start_was_refused_is_not_meant_to_run():
+    with Datacenter.simulate(TIGHT) as dc:
+        big = dc.vms.create("big", memory="12GiB")
+        with pytest.raises(FusionError):
+            big.start()
+        assert big.health == "at-rest"
+
+
+def test_a_port_that_the_file_closes_to_users_is_no_outage():
+    networks = SWITCHED["networks"] | {"mirrors": [{"name": "tap", "sources": "a2", "to": "a1"}]}
+    with Datacenter.simulate(SWITCHED | {"networks": networks}) as dc:
+        dc.run(5)
+        assert "mirror-only" in {port.state for port in dc.networks.ports}
+        assert set(healths(dc).values()) == {"up"}
+        assert not dc.status().accounts
