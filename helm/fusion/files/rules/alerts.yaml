@@ -501,7 +501,7 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
       manual: docs/guides/alerts.md#fusionservicedown
   - alert: FusionVmDown
-    expr: ((max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{datacenter="@datacenter@"})
+    expr: ((max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{datacenter="@datacenter@",reason!~"guest-fault|no-storage"})
       == 1 unless on (vm) (fusion_vrm_vm_down{datacenter="@datacenter@",reason="silent"} and on (vm) fusion_vm_state{datacenter="@datacenter@",state="running"}
       unless on (vm) fusion_vm_guest_fault{datacenter="@datacenter@"})) or ((vm:fusion_last_down:timestamp{datacenter="@datacenter@"}
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
@@ -1101,8 +1101,8 @@ groups:
   - alert: FusionAlarm
     expr: ((count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""}
       or fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=~"vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]halted|vm[.]held"}
-      unless on (vm_name) fusion_vrm_vm_down{datacenter="@datacenter@"}) or count by (datacenter, cluster,
-      alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      unless on (vm_name) fusion_vrm_vm_down{datacenter="@datacenter@",reason!~"guest-fault|no-storage"})
+      or count by (datacenter, cluster, alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
       or ((alert:fusion_alarm_held:timestamp{datacenter="@datacenter@"} unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
       - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@)) > bool 0))
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"}
