@@ -33,4 +33,5 @@ def test_two_runs_open_on_their_comparison_and_each_view_has_room(
         page.resize(390, 800)
         page.settle()
         assert fits(page, ".say")
+        assert fits(page, "main")
         page.leave()
