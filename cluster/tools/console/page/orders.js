@@ -162,7 +162,7 @@ function follow(one, page) {
     return;
   }
   one.ended = Date.now();
-  if (!failed.length && isCancelled) return void Object.assign(one, { state: "done", text: "Cancelled" });
+  if (!failed.length && isCancelled) return void Object.assign(one, { state: "done", text: one.wanted.do === "task.cancel" ? "" : "Cancelled" });
   if (!failed.length && one.wanted.do === "task.cancel") return void Object.assign(one, { state: "warns", text: "The task had already finished." });
   if (isUnstarted(one.tasks[0], page)) return void Object.assign(one, { state: "warns", text: `Created, not started. ${sentence(failed[0].reason)}` });
   const warnings = one.tasks.filter(({ status, reason }) => status === "succeeded" && reason).map(({ reason }) => reason).join("; ");
