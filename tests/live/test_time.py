@@ -2,6 +2,8 @@
 
 import os
 import signal
+import subprocess
+import sys
 import time
 import urllib.request
 from contextlib import contextmanager
@@ -104,6 +106,22 @@ def test_a_paused_datacenter_answers_and_no_time_passes(up):
         assert up.told("time", "speed", "4")["now_s"] == paused_s
         assert not up.told("time", "resume")["paused"]
     assert up.told("status")["speed"] == 4
+
+
+def test_a_command_that_waits_during_a_pause_says_so(up, tmp_path):
+    up.told("time", "pause")
+    main = "from cluster.cli.entry import main; main()"
+    with subprocess.Popen(
+        [sys.executable, "-c", main, "vm", "export", "web", str(tmp_path / "web.vm")],
+        stderr=subprocess.PIPE,
+        text=True,
+        env={**os.environ, "FUSION_HOME": str(up.home)},
+    ) as export:
+        try:
+            assert "fusion time resume" in export.stderr.readline()
+        finally:
+            up.told("time", "resume")
+        assert export.wait() == 0
 
 
 @pytest.mark.processes
