@@ -83,7 +83,7 @@ def show(
     the command just prints their address.
 
     Exit codes with --exit, regardless of which alerts fire: 0 the replay completed, 1 it failed or
-    differs from the recorded run, 3 scrapes or rule results are missing.
+    differs from the recorded run, 3 scrapes are missing, or a rule failed or couldn't be tested.
     """
     from cluster.telemetry.observe.own_rules import read_rule_files
     from cluster.tools.observe.finding import find_subject

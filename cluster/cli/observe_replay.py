@@ -41,6 +41,8 @@ def report(recorded: RecordedRun, replay: Replay) -> None:
         )
     for rule, reason in replay.failed_rules.items():
         output.warning(f"rule {rule} has gaps: {reason}")
+    for each in replay.untested_rules:
+        output.warning(f"rule {each.rule} in {each.file} couldn't be tested: {each.reason}")
     for reason in replay.failed_collectors:
         output.warning(f"some metrics are missing because a collector failed: {reason}")
 
@@ -53,6 +55,8 @@ def alert_lines(recorded: RecordedRun, replay: Replay) -> list[str]:
         lines.append(f"the experiment started at {format_duration(recorded.experiment_from_s)}")
     if replay.never_fired:
         lines.append(f"your alerts that never fired: {', '.join(replay.never_fired)}")
+    if untested := sorted({each.rule for each in replay.untested_rules}):
+        lines.append(f"your rules that couldn't be tested: {', '.join(untested)}")
     return lines
 
 
@@ -73,6 +77,7 @@ def document(recorded: RecordedRun, replay: Replay, *, cached: bool) -> dict[str
         "alerts": sorted({firing.alert for firing in replay.first_fired}),
         "first_fired": list(map(asdict, replay.first_fired)),
         "never_fired": replay.never_fired,
+        "untested_rules": list(map(asdict, replay.untested_rules)),
         "experiment_began_s": recorded.experiment_from_s if recorded.experiment else None,
         "failed_rules": replay.failed_rules,
         "failed_collectors": replay.failed_collectors,
@@ -87,4 +92,4 @@ def exit_code(recorded: RecordedRun, replay: Replay) -> ExitCode:
     if replay.digest != recorded.digest:
         return ExitCode.FAILED
     has_gaps = replay.missing_scrapes or replay.failed_rules or replay.failed_collectors
-    return ExitCode.INCONCLUSIVE if has_gaps else ExitCode.DONE
+    return ExitCode.INCONCLUSIVE if has_gaps or replay.untested_rules else ExitCode.DONE

@@ -26,6 +26,13 @@ _SELECTOR = re.compile(
 )
 _MATCHER = re.compile(rf"({_NAME}|{_STRING})\s*(?:(=~|!~|!=|=)\s*({_STRING}))?")
 
+#: Words that can stand where a metric name can.
+_KEYWORD = re.compile(
+    "and|or|unless|atan2|bool|offset|group_left|group_right|inf|nan|sum|avg|count|min|max|group"
+    "|stddev|stdvar|topk|bottomk|count_values|quantile|limitk|limit_ratio",
+    re.IGNORECASE,
+)
+
 #: A call of a function that has no result unless its window has two samples.
 _COMPARING_CALL = re.compile(
     r"\b(?:i?rate|increase|i?delta|deriv|predict_linear|changes|resets)\s*\("
@@ -55,6 +62,13 @@ class Selector:
 
     matchers: tuple[Matcher, ...]
 
+    def described(self, *labels: str) -> str:
+        """Return it as PromQL, with only the metric name and the matchers of ``labels``."""
+        name = next((it.value for it in self.matchers if it[:2] == ("__name__", "=")), "")
+        shown = (it for it in self.matchers if it.label in (*labels, "" if name else "__name__"))
+        matchers = ",".join(f'{it.label}{it.operator}"{it.value}"' for it in shown)
+        return f"{name}{{{matchers}}}" if matchers else name
+
     def may_select(self, known_labels: Mapping[str, str]) -> bool:
         """Return whether it can select a series that has these labels, and any others."""
         return all(
@@ -65,9 +79,11 @@ class Selector:
 
 
 def selectors(expression: str) -> Iterator[Selector]:
-    """Yield all selectors. Keywords such as ``and`` count as metric names, which does no harm."""
+    """Yield all selectors."""
     for found in _SELECTOR.finditer(_without_comments(expression)):
         matchers = [Matcher("__name__", "=", found["name"])] if found["name"] else []
+        if matchers and _KEYWORD.fullmatch(found["name"]):
+            matchers.clear()
         for label, operator, value in _MATCHER.findall(found["matchers"] or ""):
             matchers.append(
                 Matcher(_unquoted(label), operator, _unquoted(value))

@@ -20,6 +20,10 @@ _SCRAPES_PER_WINDOW = 4
 #: Windows that a long window covers.
 _WINDOWS_PER_LONG_WINDOW = 5
 
+#: Added to each window, whose start would otherwise fall on a sample of a replay. Prometheus 2
+#: includes such a sample, and Prometheus 3 doesn't.
+PAST_EDGE = "1ms"
+
 #: Heartbeats for which an alert of a single event fires.
 _NEWS_BEATS = 60
 
@@ -130,8 +134,8 @@ class Timing:
             late=f"{self.late_s:.10g}",
             news=f"{self.news_s:.10g}",
             speed=f"{self.speed:.10g}",
-            window=f"{self.window_wall_s}s",
-            long_window=f"{_WINDOWS_PER_LONG_WINDOW * self.window_wall_s}s",
+            window=f"{self.window_wall_s}s{PAST_EDGE}",
+            long_window=f"{_WINDOWS_PER_LONG_WINDOW * self.window_wall_s}s{PAST_EDGE}",
             settled=f"{self.settled_s:.10g}",
             ignored=f"{self.ignored_s:.10g}",
         )

@@ -50,7 +50,8 @@ class RuleEvaluation:
 
     def evaluate(self, step: Sequence[Rule]) -> None:
         """Evaluate alerts or recordings of one name, which may write the same series."""
-        results = [(rule, found) for rule in step if (found := self._results(rule)).labels]
+        rules = (rule for rule in step if not rule.obstacle)
+        results = [(rule, found) for rule in rules if (found := self._results(rule)).labels]
         if results and step[0].is_alert:
             self._write_alerts(results)
         elif results:

@@ -28,6 +28,7 @@ from cluster.tools.observe.recorded_runs import RecordedRun
 from cluster.tools.observe.rule_plan import Step, all_steps, own_steps
 from cluster.tools.observe.rules import rules_in
 from cluster.tools.observe.scrapes import Scraper
+from cluster.tools.observe.untested_rules import UntestedRule, untested_rules
 from cluster.tools.observe.workspace import Workspace
 from fusion.availability.sites import both_sites
 from fusion.errors import FusionError
@@ -46,7 +47,7 @@ class Replay:
     """Result of a replay. ``failed_rules`` has an error for rules whose series have gaps.
 
     ``missing_scrapes`` are those at the end of the recorded run that the replay has not reached.
-    ``never_fired`` names only alerts of the user.
+    ``never_fired`` names only alerts of the user, and none of the ``untested_rules``.
     """
 
     digest: str
@@ -60,11 +61,12 @@ class Replay:
     first_fired: list[FirstFiring]
     never_fired: list[str]
     failed_rules: dict[str, str]
+    untested_rules: list[UntestedRule]
     failed_collectors: list[str] = field(default_factory=list)
 
 
 def own_rules_of(run: RecordedRun, rule_files: Sequence[RuleFile]) -> list[Step]:
-    """Return the user's rules for a replay of ``run``. Raises ``InvalidInput``."""
+    """Return the user's rules for a replay of ``run``."""
     return own_steps(rule_files, run.request.datacenter.name, _grid_of(run))
 
 
@@ -88,7 +90,9 @@ def kept_replay(workspace: Workspace) -> Replay | None:
         data = workspace.folder / PROMETHEUS_DATA
         sizes = {name: (data / name).stat().st_size for name in tree["files"]}
         firings = [FirstFiring(**each) for each in tree["replay"].pop("first_fired")]
-        return Replay(**tree["replay"], first_fired=firings) if sizes == tree["files"] else None
+        untested = [UntestedRule(**each) for each in tree["replay"].pop("untested_rules")]
+        kept = Replay(**tree["replay"], first_fired=firings, untested_rules=untested)
+        return kept if sizes == tree["files"] else None
     except OSError, ValueError, LookupError, TypeError:
         return None
 
@@ -132,7 +136,8 @@ def replay(
             )
             digest = _repeat(run, scraper, watch, check_stop)
             evaluation = RuleEvaluation(server, replace(grid, count=scraper.scrapes))
-            for step in all_steps(rules, own_rules):
+            steps = all_steps(rules, own_rules)
+            for step in steps:
                 check_stop()
                 evaluation.evaluate(step)
             blocks = draft / PROMETHEUS_DATA / "snapshots" / server.snapshot()
@@ -142,6 +147,8 @@ def replay(
         shutil.rmtree(draft, ignore_errors=True)
     own_alerts = {(rule.name, rule.file) for step in own_rules for rule in step if rule.is_alert}
     fired = {(firing.alert, firing.file) for firing in evaluation.first_fired}
+    untested = untested_rules(steps, scraper.served)
+    own_alerts -= {(each.rule, each.file) for each in untested}
     result = Replay(
         digest=digest,
         simulated_s=run.request.for_s,
@@ -154,6 +161,7 @@ def replay(
         first_fired=evaluation.first_fired,
         never_fired=sorted({name for name, _ in own_alerts - fired}),
         failed_rules=evaluation.failed,
+        untested_rules=untested,
         failed_collectors=scraper.guard.failures,
     )
     _keep(result, workspace.folder)

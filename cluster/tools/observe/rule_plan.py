@@ -1,4 +1,4 @@
-"""Order in which a replay evaluates the user's rules, and the refusal of those that it cannot.
+"""Order in which a replay evaluates the user's rules, and why it has to skip some.
 
 Prometheus evaluates all rules at one instant, and then at the next. A replay evaluates one rule
 over the whole run, and then the next. So a rule has to follow all rules whose results it reads,
@@ -7,15 +7,15 @@ and rules that may write the same series form one *step*, since a series can be 
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Sequence
+import re
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from graphlib import CycleError, TopologicalSorter
 
 from cluster.telemetry.observe import promql_text
 from cluster.telemetry.observe.own_rules import RuleFile
 from cluster.tools.observe.grid import ScrapeGrid
-from cluster.tools.observe.rules import Labels, Rule, rules_of
-from fusion.errors import InvalidInput
+from cluster.tools.observe.rules import Rule, rules_of
 from fusion.units import format_duration
 
 Step = list[Rule]
@@ -25,17 +25,20 @@ MOST_EVALUATIONS = 10_000
 
 _GROUP_KEYS = {"name", "rules", "interval", "limit", "labels"}
 
+#: Metrics of real scrapes and processes. Without them, ``absent()`` would fire by mistake.
+_ONLY_LIVE = re.compile(r"(scrape|process|python)_\w+")
+
 
 def own_steps(files: Sequence[RuleFile], datacenter: str, grid: ScrapeGrid) -> list[Step]:
-    """Return the rules of ``files`` in order. Raises ``InvalidInput`` if a replay can't run one."""
+    """Return the rules of ``files`` in order. Those that a replay can't run have an obstacle."""
     steps: dict[Hashable, Step] = {}
+    recorded = {it.name for file in files for it in rules_of(file.groups) if not it.is_alert}
     for file in files:
-        _check_groups(file)
-        for rule in rules_of(file.groups, str(file.path)):
-            if obstacle := next(_obstacles(rule, grid), None):
-                raise _refusal(rule, obstacle)
-            labelled = replace(rule, default_labels={"datacenter": datacenter})
-            steps.setdefault(_step_key(rule), []).append(labelled)
+        for group in file.groups:
+            for rule in rules_of([group], str(file.path)):
+                obstacle = next(_obstacles(rule, group, recorded, grid), "")
+                own = replace(rule, default_labels={"datacenter": datacenter}, obstacle=obstacle)
+                steps.setdefault(_step_key(rule), []).append(own)
     return _in_order(list(steps.values()))
 
 
@@ -57,16 +60,14 @@ def _step_key(rule: Rule) -> Hashable:
     return rule.name if rule.is_alert else (rule.name, frozenset(rule.labels.items()))
 
 
-def _check_groups(file: RuleFile) -> None:
-    for group in file.groups:
-        if unknown := sorted(group.keys() - _GROUP_KEYS):
-            raise InvalidInput(
-                f"--rules {file.path}: a replay doesn't support '{unknown[0]}' in group "
-                f"{group['name']}; remove it, or use the file with 'fusion up --rules'"
-            )
-
-
-def _obstacles(rule: Rule, grid: ScrapeGrid) -> Iterator[str]:
+def _obstacles(
+    rule: Rule, group_keys: Iterable[str], recorded: set[str], grid: ScrapeGrid
+) -> Iterator[str]:
+    for key in sorted(set(group_keys) - _GROUP_KEYS):
+        yield f"a replay doesn't support its group's '{key}'; remove it, or use 'fusion up --rules'"
+    names = {each.described() for each in promql_text.selectors(rule.expression)} - recorded
+    if only_live := ", ".join(filter(_ONLY_LIVE.fullmatch, sorted(names))):
+        yield f"only a live datacenter has {only_live}; use 'fusion up --rules'"
     for label in rule.labels_with_other_templates:
         yield (
             f"its label {label} uses a template other than {{{{ $labels.NAME }}}}; move it to an "
@@ -88,34 +89,36 @@ def _obstacles(rule: Rule, grid: ScrapeGrid) -> Iterator[str]:
         )
 
 
-def _in_order(steps: Sequence[Step]) -> list[Step]:
-    written = [[labels for rule in step for labels in _written_by(rule)] for step in steps]
-    sorter: TopologicalSorter[int] = TopologicalSorter()
-    for number, step in enumerate(steps):
-        selectors = {each for rule in step for each in promql_text.selectors(rule.expression)}
-        read_steps = (
+def _in_order(given: Sequence[Step]) -> list[Step]:
+    """Return the steps in order. The user's rules in a cycle get that as their obstacle."""
+    steps = list(given)
+    written = [[labels for rule in step for labels in rule.written_series] for step in steps]
+
+    def read_by(step: Step) -> list[int]:
+        evaluated = (rule.expression for rule in step if not rule.obstacle)
+        selectors = {each for text in evaluated for each in promql_text.selectors(text)}
+        return [
             other
             for other, series in enumerate(written)
             if any(selector.may_select(labels) for selector in selectors for labels in series)
-        )
-        sorter.add(number, *read_steps)
-    try:
-        return [steps[number] for number in sorter.static_order()]
-    except CycleError as error:
-        rule, *between, _ = (steps[number][0] for number in error.args[1])
-        way = f" through {', '.join(each.name for each in between)}" if between else ""
-        example = f', as in ALERTS{{alertname!="{rule.name}"}}' if rule.is_alert else ""
-        reason = f"it reads its own results{way}; exclude them from its expression{example}"
-        raise _refusal(rule, reason) from None
+        ]
+
+    reads = dict(enumerate(map(read_by, steps)))
+    while True:
+        try:
+            return [steps[number] for number in TopologicalSorter(reads).static_order()]
+        except CycleError as error:
+            cycle = error.args[1][1:]
+            # A rule that reads everything is in many cycles, for which the others aren't to blame.
+            cycle = [number for number in cycle if number in reads[number]][:1] or cycle
+            for number in cycle:
+                between = [steps[other][0].name for other in cycle if other != number]
+                steps[number] = [_in_cycle(rule, between) for rule in steps[number]]
+                reads[number] = [other for other in read_by(steps[number]) if other not in cycle]
 
 
-def _written_by(rule: Rule) -> list[Labels]:
-    """Return what is known about the labels of the series that ``rule`` writes."""
-    if not rule.is_alert:
-        return [{**rule.fixed_labels, "__name__": rule.name}]
-    labels = {**rule.fixed_labels, "alertname": rule.name}
-    return [{**labels, "__name__": name} for name in ("ALERTS", "ALERTS_FOR_STATE")]
-
-
-def _refusal(rule: Rule, reason: str) -> InvalidInput:
-    return InvalidInput(f"--rules {rule.file}: a replay cannot evaluate {rule.name}: {reason}")
+def _in_cycle(rule: Rule, between: Sequence[str]) -> Rule:
+    way = f" through {', '.join(between)}" if between else ""
+    example = f', as in ALERTS{{alertname!="{rule.name}"}}' if rule.is_alert else ""
+    reason = f"it reads its own results{way}; exclude them from its expression{example}"
+    return replace(rule, obstacle=rule.obstacle or reason) if rule.file else rule

@@ -26,6 +26,7 @@ class Rule:
     """A rule with the settings of its group. Durations and ``limit`` are 0 where none is set.
 
     ``file`` is empty for a built-in rule. Alerts get ``default_labels`` where they lack them.
+    A replay skips a rule that has an ``obstacle``.
     """
 
     name: str
@@ -38,6 +39,7 @@ class Rule:
     limit: int = 0
     file: str = ""
     default_labels: Labels = field(default_factory=dict)
+    obstacle: str = ""
 
     @property
     def fixed_labels(self) -> dict[str, str]:
@@ -49,6 +51,14 @@ class Rule:
         """Names of the labels whose templates ``labels_of`` cannot fill in."""
         templated = (name for name in self.labels if name not in self.fixed_labels)
         return [name for name in templated if "{{" in _LABEL_TEMPLATE.sub("", self.labels[name])]
+
+    @property
+    def written_series(self) -> list[Labels]:
+        """What is known about the labels of the series that it writes."""
+        if not self.is_alert:
+            return [{**self.fixed_labels, "__name__": self.name}]
+        labels = {**self.fixed_labels, "alertname": self.name}
+        return [{**labels, "__name__": name} for name in ("ALERTS", "ALERTS_FOR_STATE")]
 
     def labels_of(self, result: Labels) -> dict[str, str]:
         """Return the labels that the rule gives to a result of its expression, without a name."""

@@ -19,6 +19,13 @@ from cluster.tools.observe.skipped_scrapes import Course, Scrape, SkippedScrapes
 #: Samples that are sent together. The labels of a series are sent once for each batch.
 _BATCH_SAMPLES = 2_000_000
 
+#: Endings of the sample names of a metric, by its type.
+_NAME_ENDS = {
+    "counter": ("_total",),
+    "info": ("_info",),
+    "histogram": ("_bucket", "_count", "_sum"),
+}
+
 #: Instants of ticks are products of floats.
 _TOLERANCE_S = 1e-6
 
@@ -56,6 +63,8 @@ class Scraper:
         self._last_rows = np.empty(0, np.int64)  # of the last scrape that was sent
         self._sent = 0
         self.scrapes = self.samples = 0
+        #: Names and jobs of all metrics, including those that have had no samples.
+        self.served: set[tuple[str, str]] = set()
         self.guard = CollectorGuard()
         self.failure: Exception | None = None
 
@@ -163,6 +172,9 @@ class Scraper:
         rows.append(known[()])
         values.append(target.collectors is not None)
         for family in self.guard.collect(each.collect for each in target.collectors or ()):
+            if not family.samples:
+                ends = _NAME_ENDS.get(family.type, ("",))
+                self.served.update((family.name + end, of_target["job"]) for end in ends)
             for sample in family.samples:
                 key = (sample.name, *sample.labels.values())
                 row = known.get(key)
@@ -175,6 +187,7 @@ class Scraper:
         """Return the row of a new series. As in Prometheus, labels of the target prevail."""
         kept = {f"exported_{key}" if key in of_target else key: text for key, text in own.items()}
         self._labels.append(remote_write.encode_labels({"__name__": name, **kept, **of_target}))
+        self.served.add((name, of_target["job"]))
         self._courses.append(course_of(name, of_target["role"]))
         return len(self._labels) - 1
 

@@ -63,8 +63,8 @@ heartbeat: {{ printf "%.10g" $beat | quote }}
 misses: {{ toString $misses | quote }}
 late: {{ printf "%.10g" (mulf 1.5 $beat) | quote }}
 news: {{ printf "%.10g" $news | quote }}
-window: {{ include "fusion.wholeSeconds" $window }}
-long_window: {{ include "fusion.wholeSeconds" (mulf 5 $windowWhole) }}
+window: {{ include "fusion.wholeSeconds" $window }}1ms
+long_window: {{ include "fusion.wholeSeconds" (mulf 5 $windowWhole) }}1ms
 speed: {{ printf "%.10g" $speed | quote }}
 settled: {{ printf "%.10g" $settled | quote }}
 ignored: {{ printf "%.10g" $ignored | quote }}

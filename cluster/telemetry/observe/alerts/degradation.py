@@ -13,7 +13,7 @@ from cluster.telemetry.observe.alerts.alert import (
 from cluster.telemetry.observe.alerts.causes import outage_cause, possible_causes
 from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.request_shares import REQUESTS
-from cluster.telemetry.observe.timing import RuleTimes, over_window
+from cluster.telemetry.observe.timing import PAST_EDGE, RuleTimes, over_window
 
 #: Multiple of the allowed downtime that uses 2 % of a 30-day error budget in an hour.
 _BURN_RATE = 14.4
@@ -122,7 +122,8 @@ def _responds_slowly(matcher: str, times: RuleTimes) -> str:
     interval = f"fusion_vrm_pair_interval_seconds{{{matcher}}}"
     held_back_s = (
         f"max by (datacenter, vm_name) (max_over_time({interval}[{times.long_window}])"
-        f" or last_over_time({interval}[1d]) unless on () fusion_vrm_clock_seconds{{{matcher}}})"
+        f" or last_over_time({interval}[1d{PAST_EDGE}])"
+        f" unless on () fusion_vrm_clock_seconds{{{matcher}}})"
     )
     limit_s = slow_limit_s(matcher, times)
     is_slow = with_vm_name(f"{mean_s} > {limit_s} and {slow} >= {_LEAST_REQUESTS}")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
 from cluster.telemetry.observe.last_known import LastKnown
-from cluster.telemetry.observe.timing import RuleTimes
+from cluster.telemetry.observe.timing import PAST_EDGE, RuleTimes
 from fusion.health.verdict import TAKEOVER_S
 
 
@@ -20,7 +20,7 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
     started = f"fusion_vrm_started_seconds{{{matcher}}}"
     took_over = f'scalar(max(fusion_node_last_takeover_seconds{{{matcher},pair="vrm"}}))'
     started_by_takeover = f"abs({started} - {took_over}) <= {TAKEOVER_S:g}"
-    first_scrape = f"scalar(min(min_over_time(fusion_time_seconds{{{matcher}}}[1d])))"
+    first_scrape = f"scalar(min(min_over_time(fusion_time_seconds{{{matcher}}}[1d{PAST_EDGE}])))"
     started_by_resume = f"{started} <= {first_scrape} + {times.heartbeat}"
     not_in_use = (
         f'fusion_vrm_host_state{{{matcher},state=~"powered-off|booting"}}'

@@ -184,7 +184,7 @@ groups:
       - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@)) and
       fusion_vrm_generation{datacenter="@datacenter@"} > 1 unless on () (abs(fusion_vrm_started_seconds{datacenter="@datacenter@"}
       - scalar(max(fusion_node_last_takeover_seconds{datacenter="@datacenter@",pair="vrm"}))) <= 5) unless
-      on () (fusion_vrm_started_seconds{datacenter="@datacenter@"} <= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[1d])))
+      on () (fusion_vrm_started_seconds{datacenter="@datacenter@"} <= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[1d1ms])))
       + @heartbeat@)
     labels:
       severity: warning
@@ -1051,8 +1051,8 @@ groups:
       and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
       and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
       "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
-      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
-      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d1ms]) unless on
+      () fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
       or vector(@speed@)), 0.1)))) or ((alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
       and on () fusion_time_speed{datacenter="@datacenter@"} == 0) > bool 0)) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsSlow"} + (time()

@@ -181,8 +181,8 @@ groups:
       and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
       and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
       "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
-      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
-      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d1ms]) unless on
+      () fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
       or vector(@speed@)), 0.1)))) or (alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
       and on () fusion_time_speed{datacenter="@datacenter@"} == 0)
   - record: alert:fusion_cpu_contention_held:timestamp
@@ -820,8 +820,8 @@ groups:
       and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
       and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
       "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
-      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
-      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d1ms]) unless on
+      () fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
       or vector(@speed@)), 0.1)))) or ((alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
       and on () fusion_time_speed{datacenter="@datacenter@"} == 0) > bool 0)) or ignoring (rule, datacenter)
       0 * ((label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
@@ -835,8 +835,8 @@ groups:
       and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
       and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
       "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
-      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
-      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d1ms]) unless on
+      () fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
       or vector(@speed@)), 0.1)))) or ((alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
       and on () fusion_time_speed{datacenter="@datacenter@"} == 0) > bool 0))
     labels:

@@ -237,8 +237,10 @@ def test_observe_write_takes_rates_over_four_scrapes(
 ) -> None:
     assert fusion("observe", "write", str(tmp_path), *options).code == 0
     for file in (tmp_path / "rules").glob("*.yaml"):
-        long_window, last_known = f"{5 * int(window[:-1])}s", "1d"
-        assert set(re.findall(r"\[(\w+)\]", file.read_text())) == {window, long_window, last_known}
+        long_window, last_known = f"{5 * int(window[:-1])}s", "1d1ms"
+        # No window starts on a sample, which only Prometheus 2 would include.
+        expected = {f"{window}1ms", f"{long_window}1ms", last_known}
+        assert set(re.findall(r"\[(\w+)\]", file.read_text())) == expected
     (source,) = (tmp_path / "grafana" / "provisioning" / "datasources").glob("*.y*ml")
     assert f"timeInterval: {step}" in source.read_text()
     for file in (tmp_path / "dashboards").glob("*.json"):

@@ -98,7 +98,7 @@ groups:
   - name: alerts
     rules:
       - {alert: Gone, expr: "dead:count > 0", for: 10s, annotations: {summary: "{{ $value }}"}}
-      - {alert: Typo, expr: no_such_metric}
+      - {alert: Quiet, expr: "up > 1 or fusion_vrm_migration_round > 0"}
       - {alert: FusionProcessDown, expr: up == 0, labels: {severity: critical}}
   - name: meta
     rules: [{alert: Both, expr: 'count(ALERTS{alertname="Gone",datacenter="lab"})'}]
@@ -113,7 +113,7 @@ def test_own_rules_fire_beside_the_built_in_ones(fusion, run):
     said = fusion(*words)
     replay = said.document["replay"]
     fired_s = {(each["alert"], each["file"]): each["at_s"] for each in replay["first_fired"]}
-    assert (said.code, replay["never_fired"]) == (0, ["Typo"])
+    assert (said.code, replay["never_fired"]) == (0, ["Quiet"])
     assert fired_s.items() >= {
         (("FusionProcessDown", None), 25.5),
         (("FusionProcessDown", "a.yaml"), 20.5),
@@ -125,9 +125,30 @@ def test_own_rules_fire_beside_the_built_in_ones(fusion, run):
     assert (changed.code, list(changed.document["replay"]["failed_rules"])) == (3, ["dead:count"])
 
 
-@pytest.mark.parametrize("expression", ["up ==", "up @ end()"])
-def test_a_bad_rule_is_refused_before_the_replay(fusion, run, expression):
-    (run.parent / "r.yaml").write_text(RECORDINGS.replace("count(up == 0)", expression))
+UNTESTED = """\
+groups:
+  - name: mine
+    rules:
+      - {alert: Typo, expr: no_such_metric}
+      - {alert: Everything, expr: 'count({__name__=~".+"}) > 0'}
+      - {alert: Quiet, expr: up > 1}
+"""
+
+
+def test_rules_that_cannot_fire_are_told_from_those_that_did_not(fusion, run):
+    (run.parent / "a.yaml").write_text(UNTESTED)
+    for is_cached in (False, True):
+        said = fusion("observe", "run", "--exit", "--json", "--rules", "a.yaml")
+        replay = said.document["replay"]
+        assert (said.code, replay["never_fired"], replay["cached"]) == (3, ["Quiet"], is_cached)
+        missing = {each["rule"]: each["missing_metrics"] for each in replay["untested_rules"]}
+        assert missing == {"Typo": ["no_such_metric"], "Everything": []}
+        assert "Everything" not in replay["alerts"]
+        assert "doesn't serve no_such_metric" in " ".join(said.err.split())
+
+
+def test_a_bad_rule_is_refused_before_the_replay(fusion, run):
+    (run.parent / "r.yaml").write_text(RECORDINGS.replace("count(up == 0)", "up =="))
     said = fusion("observe", "run", "--exit", "--rules", "r.yaml")
     assert (said.code, said.err.startswith("error: --rules r.yaml: ")) == (2, True)
     assert not (run.parent / "home" / ".observe").exists()

@@ -1,4 +1,4 @@
-"""Order of the user's rules in a replay, and the rules that it refuses."""
+"""Order of the user's rules in a replay, and the rules that it can't test."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from cluster.telemetry.observe.own_rules import RuleFile
 from cluster.tools.observe.grid import ScrapeGrid
 from cluster.tools.observe.rule_plan import MOST_EVALUATIONS, all_steps, own_steps
 from cluster.tools.observe.rules import Rule, rules_of
-from fusion.errors import InvalidInput
+from cluster.tools.observe.untested_rules import untested_rules
 
 #: Evaluations every second are as many as a replay allows, or one more.
 GRID = ScrapeGrid(first_s=0.5, interval_s=1.0, count=MOST_EVALUATIONS, first_ms=0)
@@ -21,6 +21,10 @@ LONGER = replace(GRID, count=MOST_EVALUATIONS + 1)
 def steps_of(*rules, grid=GRID, **group):
     file = RuleFile(Path("mine.yaml"), [{"name": "g", "rules": list(rules), **group}])
     return own_steps([file], "lab", grid)
+
+
+def obstacles_of(*rules, **keys):
+    return {it.name: it.obstacle for step in steps_of(*rules, **keys) for it in step if it.obstacle}
 
 
 def test_a_rule_follows_those_that_it_reads():
@@ -38,6 +42,7 @@ def test_a_rule_follows_those_that_it_reads():
     [
         {"record": "host", "expr": 'sum by (host) (up{host="host"}) # host'},
         {"record": "host", "expr": 'label_replace(up, "host", "}", "a", "#") * on (host) up'},
+        {"record": "process_up", "expr": 'process_up{a="1"}', "labels": {"a": "2"}},
         {"record": "rate", "expr": "rate (up[1s1ms])"},
         {"record": "a", "expr": 'a{level="1"}', "labels": {"level": "2"}},
         {"alert": "A", "expr": 'count(ALERTS{alertname!="A"})'},
@@ -48,7 +53,7 @@ def test_a_rule_follows_those_that_it_reads():
     ],
 )
 def test_these_rules_are_accepted(rule):
-    assert len(steps_of(rule)) == 1
+    assert obstacles_of(rule) == {}
 
 
 @pytest.mark.parametrize(
@@ -59,27 +64,51 @@ def test_these_rules_are_accepted(rule):
         ({"alert": "A", "expr": "ALERTS_FOR_STATE{alertname=~`A|B`}"}, "reads its own results"),
         ({"alert": "A", "expr": "up", "labels": {"a": "{{ $value }}"}}, "its label a uses"),
         ({"alert": "A", "expr": "up @ end()"}, "@ end()"),
+        ({"alert": "A", "expr": "absent(scrape_samples_scraped)"}, "has scrape_samples_scraped"),
         ({"alert": "A", "expr": 'rate(up{a="}"}[1s])'}, "[1s] needs two samples"),
     ],
 )
-def test_these_rules_are_refused(rule, reason):
-    with pytest.raises(InvalidInput, match=r"^--rules mine\.yaml: a replay cannot") as raised:
-        steps_of(rule)
-    assert reason in str(raised.value)
+def test_these_rules_are_skipped(rule, reason):
+    found = obstacles_of(rule, {"record": "z", "expr": "up"})
+    assert reason in found.pop(rule.get("alert") or rule["record"])
+    assert found == {}
 
 
-def test_rules_that_read_each_other_are_refused():
-    with pytest.raises(InvalidInput, match="its own results through"):
-        steps_of({"record": "a", "expr": "b"}, {"record": "b", "expr": "a"})
+def test_only_the_rules_of_a_cycle_are_skipped():
+    found = obstacles_of({"record": "a", "expr": "b"}, {"record": "b", "expr": "a"})
+    assert "its own results through b" in found["a"]
+    assert "its own results through a" in found["b"]
+    reader = {"alert": "B", "expr": 'ALERTS{alertname="A"}'}
+    assert list(obstacles_of(reader, {"alert": "A", "expr": '{__name__=~".+"}'})) == ["A"]
 
 
-def test_groups_are_refused_for_too_many_evaluations_and_unknown_keys():
+def test_groups_are_skipped_for_too_many_evaluations_and_unknown_keys():
     rule = {"record": "a", "expr": "up"}
-    assert steps_of(rule, interval="1s")
-    with pytest.raises(InvalidInput, match="evaluations"):
-        steps_of(rule, interval="1s", grid=LONGER)
-    with pytest.raises(InvalidInput, match="query_offset"):
-        steps_of(rule, query_offset="1m")
+    assert not obstacles_of(rule, interval="1s")
+    assert "evaluations" in obstacles_of(rule, interval="1s", grid=LONGER)["a"]
+    assert "query_offset" in obstacles_of(rule, query_offset="1m")["a"]
+
+
+@pytest.mark.parametrize(
+    ("expression", "missing"),
+    [
+        ("SUM by (a) (up offset 5m) > bool Inf or up * on (a) group_left up unless up", []),
+        ("pve_up == 0 or rate(typo[1m]) > pve_up", ["pve_up", "typo"]),
+        ('up{job="node",a="b"} or up{job=~"fusion-.*"}', ['up{job="node"}']),
+        ('{__name__=~"pve_.*"} or {__name__=~"u."}', ['{__name__=~"pve_.*"}']),
+    ],
+)
+def test_metrics_that_are_not_served_are_named(expression, missing):
+    found = untested_rules(steps_of({"alert": "A", "expr": expression}), {("up", "fusion-lab")})
+    assert [each.missing_metrics for each in found] == [missing] * bool(missing)
+
+
+def test_a_rule_is_untested_if_one_that_it_reads_is():
+    sources = {"a": "pve_up", "b": "up @ end()", "c": "up"}
+    rules = [{"record": name, "expr": text} for name, text in sources.items()]
+    rules += [{"alert": name.upper(), "expr": name} for name in sources]
+    found = untested_rules(steps_of(*rules), {("up", "fusion-lab")})
+    assert {each.rule for each in found} == {"a", "b", "A", "B"}
 
 
 def test_a_built_in_alert_shares_the_step_of_its_name():
