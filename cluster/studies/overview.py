@@ -66,11 +66,15 @@ def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overvie
     return overview_of_state(expand(checked.file, checked.hosts, checked.vms), estate, until_s)
 
 
-def overview_of_state(datacenter: Datacenter, estate: Estate, until_s: float) -> Overview:
+def overview_of_state(
+    datacenter: Datacenter, estate: Estate, until_s: float, *, only_with_ha: bool = False
+) -> Overview:
     """Return the overview of a loaded datacenter, which may come from a saved state."""
     policies = _custom_policies(datacenter)
     launch = place_launch(datacenter, policies)
-    tolerance = Tolerance(datacenter, launch, policies, demands(estate, until_s))
+    tolerance = Tolerance(
+        datacenter, launch, policies, demands(estate, until_s), only_with_ha=only_with_ha
+    )
     names = [cluster.name for cluster in datacenter.clusters]
     obstacles = {name: tolerance.of_hosts(name) for name in names}
     clusters = overview(estate, until_s, obstacles, policies)

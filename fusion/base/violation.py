@@ -24,7 +24,8 @@ class Violation:
 
     @property
     def sentence(self) -> str:
-        return f"{self.problem}; {self.remedy}" if self.remedy else self.problem
+        text = f"{self.problem}; {self.remedy}" if self.remedy else self.problem
+        return caused_by(text, self.problem)
 
     def place(self, vm: str) -> str:
         """Return the place of the field, given that of the VM."""

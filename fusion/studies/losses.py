@@ -117,7 +117,7 @@ class Losses:
         affected = {vm.name for vm in on_lost} | cannot_run.keys() | blocked.keys()
         halted = {vm.name for vm in on_lost if not now.has_taken_over(vm.name)} | outvoted.keys()
         # Without HA a VM is not even tried, so that cause comes before all others.
-        staying_down = {vm: each.reason for vm, each in left_out.items()} | self._without_ha(halted)
+        staying_down = {vm: each.reason for vm, each in left_out.items()} | self.without_ha(halted)
         outcomes = _VmOutcomes(
             left_out=_in_full(left_out),
             staying_down=staying_down,
@@ -242,7 +242,8 @@ class Losses:
         found = {vm.name: why_no_ha(vm, self._clusters[vm.cluster]) for vm in self._running}
         return {vm: reason_for(WaitCause.HA_OFF, key=why.key) for vm, why in found.items() if why}
 
-    def _without_ha(self, vms: Collection[str]) -> dict[str, str]:
+    def without_ha(self, vms: Collection[str]) -> dict[str, str]:
+        """Return those of ``vms`` that HA doesn't restart, each with the reason."""
         return {vm: self._left_off[vm] for vm in sorted(vms) if vm in self._left_off}
 
     def _restart(self, vms: Sequence[VmSpec], now: RemainingHosts) -> dict[str, _Down]:

@@ -40,7 +40,8 @@ class Obstacle:
 class Tolerance:
     """Judges failures of a datacenter right after its ``launch``.
 
-    Data may fill a share ``storage`` of each pool.
+    Data may fill a share ``storage`` of each pool. If failures count ``only_with_ha``, a VM without
+    HA is no obstacle even if an operator couldn't start it either.
     """
 
     def __init__(
@@ -50,7 +51,10 @@ class Tolerance:
         policies: Mapping[str, PlacementPolicy],
         demand_mhz: Mapping[str, Floats],
         storage: float = 1.0,
+        *,
+        only_with_ha: bool = False,
     ) -> None:
+        self._only_with_ha = only_with_ha
         self.losses = Losses(datacenter, launch, policies, demand_mhz)
         self._hosts = datacenter.hosts
         self._cluster_of = {vm.spec.name: vm.spec.cluster for vm in datacenter.vms}
@@ -116,7 +120,8 @@ class Tolerance:
         return [each for rows in failures for each in self.obstacles(self.losses.of("", rows))]
 
     def _of_vms(self, loss: Loss) -> Iterator[Obstacle]:
-        lacks = list(loss.lacks.values())
+        excused = self.losses.without_ha(loss.lacks) if self._only_with_ha else {}
+        lacks = [lack for vm, lack in loss.lacks.items() if vm not in excused]
         for lack in dict.fromkeys(lacks):
             if lack is not Lack.POOL:  # the pool itself has the better reason
                 clause = self.losses.copies.shortage if lack is Lack.COPY else ""

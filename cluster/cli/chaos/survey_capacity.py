@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from cluster.cli.chaos.survey_runs import Design
 from cluster.files.datacenter.designs.warnings import cpu_shortages
 from cluster.studies.basis import basis_of
 from cluster.studies.columns import estate_of
+from cluster.studies.obstacle_phrases import why_no_host_may_fail
 from cluster.studies.overview import Overview, overview_of_state
 from cluster.studies.overview_phrases import findings_on_failures, nearly_full
 from cluster.studies.resource_names import format_filling, resource_name
@@ -19,6 +20,7 @@ from cluster.tools.survey.findings.worst_cases import FailureKind
 from fusion.spec import Datacenter
 from fusion.storage.local_volumes import entry_of
 from fusion.studies.capacity.pools import pools_of
+from fusion.studies.overview import ClusterOverview
 from fusion.studies.pool_losses import PoolLoss, PoolLosses
 
 
@@ -27,29 +29,41 @@ def capacity_of(design: Design) -> Capacity:
     datacenter = design.datacenter
     estate = estate_of(datacenter)
     basis = basis_of(estate)
-    found = overview_of_state(datacenter, estate, basis.until_s)
+    found = overview_of_state(datacenter, estate, basis.until_s, only_with_ha=True)
     clusters = [each for each in found.clusters if each.vms]
     stored = {each.name: each.allocated for each in found.datastores}
     in_pools = {pool.name: pool.filling(pool.worst(1)) for pool in pools_of(datacenter)}
     findings = (*findings_on_failures(found), *nearly_full(found.datastores))
+    shortage, intolerant = _shortage(design, found), _intolerant(clusters)
+    if shortage:
+        intolerant = dict.fromkeys((it.name for it in clusters), "its VMs don't fit") | intolerant
+    keeps_storage = len(datacenter.hosts) > 1 or not all(it.on_hosts for it in datacenter.arrays)
     return Capacity(
         cpu=_fullest({it.name: it.cpu_load for it in clusters}),
         memory=_fullest({it.name: it.memory_share for it in clusters}),
         memory_after_failure=_fullest({it.name: it.memory_share_after_loss for it in clusters}),
         storage=_fullest(stored),
-        storage_after_failure=_fullest(stored | in_pools),
+        storage_after_failure=_fullest(stored | in_pools) if keeps_storage else Usage(math.inf),
         storage_bytes=_usable_bytes(datacenter),
         storage_used_bytes=sum(it.allocated_bytes - it.copy_bytes for it in found.datastores),
         vms_without_ha=sum(each.vms_without_ha for each in clusters),
-        intolerant=tuple(each.name for each in clusters if not each.survives),
+        intolerant=tuple(intolerant),
         doubtful=tuple(found.doubted),
-        shortage=_shortage(design, found),
+        why_intolerant=next(iter((intolerant or found.doubted).values()), ""),
+        shortage=shortage,
         cpu_shortages=tuple(cpu_shortages(datacenter)),
         rebuilds=dict(_rebuilds(datacenter)),
         lacks_space_for_copies=bool(found.missing_copies),
         warnings=(*design.without_room, *map(str, findings)),
         assumptions=tuple(basis.assumptions),
     )
+
+
+def _intolerant(clusters: Sequence[ClusterOverview]) -> dict[str, str]:
+    """Return the clusters that can't lose a host, each with the reason."""
+    if all(each.vms_without_ha == each.vms for each in clusters):
+        return {each.name: "no VM has HA" for each in clusters}
+    return {it.name: why_no_host_may_fail(it.obstacle, it.loss) for it in clusters if it.obstacle}
 
 
 def _fullest(shares: Mapping[str, float | None]) -> Usage:
@@ -82,7 +96,10 @@ def _usable_bytes(datacenter: Datacenter) -> int | None:
 
 def _shortage(design: Design, found: Overview) -> Shortage | None:
     if not design.homeless:
-        return None
+        # The sentence on a whole datastore says more than those on single volumes.
+        why = min(design.shortfalls, key=lambda each: "short by" not in each, default="")
+        how_much = why.partition(";")[0].removeprefix("the VMs don't fit: ")
+        return Shortage(0, 0, how_much) if why else None
     names = {vm for reason in design.homeless for vm in reason.vms}
     vms = [vm.spec for vm in design.datacenter.vms if vm.spec.name in names]
     how_much = design.homeless[0].why

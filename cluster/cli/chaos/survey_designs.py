@@ -82,7 +82,6 @@ class DesignComparison:
                 command,
                 seed=design.datacenter.seed,
                 stopped=stopped,
-                obstacles=design.without_room,
             )
             for design, surveyed in surveys
         ]

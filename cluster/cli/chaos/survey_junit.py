@@ -6,7 +6,7 @@ So is the verdict of a quick survey, which has no objectives.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from cluster.cli.chaos.survey_runs import exit_code
 from cluster.files.junit import Case, Status, Suite
@@ -32,12 +32,8 @@ def survey_suite(
     *,
     seed: int,
     stopped: bool,
-    obstacles: Sequence[str] = (),
 ) -> Suite:
-    """Return the suite of one design: its verdict, and a case for each objective.
-
-    ``obstacles`` are the reasons for which the design could not be simulated.
-    """
+    """Return the suite of one design: its verdict, and a case for each objective."""
     cases = [_objective(service) for service in result.services]
     cases += [
         Case(single.failure, Status.SKIPPED, "uncertain", single.problem)
@@ -48,8 +44,8 @@ def survey_suite(
         cases += _verified(result.verification)
     summary = "\n".join(label + text for label, text in lines(result, ""))
     verdict = _verdict(result, cases, stopped=stopped)
-    if obstacles:
-        verdict = verdict._replace(why=f"Not simulated: {'; '.join(obstacles)}.")
+    if result.without_room:
+        verdict = verdict._replace(why=" ".join(extent(result)))
     verdict = verdict._replace(text=f"{verdict.why}\n{summary}".lstrip())
     return Suite(
         name=f"survey of {source}",

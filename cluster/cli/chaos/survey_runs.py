@@ -16,8 +16,9 @@ from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.short_names import show_hosts_of
 from cluster.cli.terminal.time_limit import TimeLimit, enforced, without_interrupts
-from cluster.files import datacenter as datacenter_file
+from cluster.files.datacenter.loader import load, load_overfull
 from cluster.files.datacenter.room import vms_without_room
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.output_files import title_of
 from cluster.simulated.runs.campaign import Nodes
 from cluster.tools.survey import files
@@ -77,6 +78,8 @@ class Design:
     options: Options = field(default_factory=Options)
     #: VMs that find no host at the launch.
     homeless: tuple[SharedReason, ...] = ()
+    #: Sentences on the lack of room for which a launch would refuse the file.
+    shortfalls: Sequence[str] = ()
     #: Replaces the name of its file, which another design may have too.
     name: str = ""
 
@@ -86,14 +89,24 @@ class Design:
 
     @property
     def without_room(self) -> list[str]:
-        """Sentences on the ``homeless`` VMs."""
-        return sentences(self.homeless, "will not start")
+        """Sentences on the ``homeless`` VMs and the ``shortfalls``."""
+        return [*sentences(self.homeless, "will not start"), *self.shortfalls]
 
     @staticmethod
     def of(source: str, datasets: Path | None, options: Options) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         replaced = {"platform": options.platform} if options.platform else {}
-        loaded = with_own_links(datacenter_file.load(source, datasets=datasets, replaced=replaced))
+        try:
+            if options.keeps_overfull:
+                loaded, shortfalls = load_overfull(source, datasets=datasets, replaced=replaced)
+            else:
+                loaded, shortfalls = load(source, datasets=datasets, replaced=replaced), ()
+        except DatacenterFileError as error:  # without a line, it may not name its file
+            name, lines = Path(source).name, str(error).splitlines()
+            raise DatacenterFileError(
+                it if name in it else f"{source}: {it}" for it in lines
+            ) from None
+        loaded = with_own_links(loaded)
         show_hosts_of(loaded)
         for note in (*notes_on_models(loaded), *notes_on_processes(loaded)):
             output.note(f"{source}: {note}")
@@ -102,7 +115,7 @@ class Design:
             raise InvalidInput(f"{source}: no services and no running VMs; add VMs")
         origin = files.Origin(source, datacenter, bool(loaded.services), datasets, options.platform)
         homeless = vms_without_room(datacenter)
-        design = Design(source, datacenter, origin, basis_of(loaded), options, homeless)
+        design = Design(source, datacenter, origin, basis_of(loaded), options, homeless, shortfalls)
         if homeless and not options.keeps_overfull:
             raise Refused("\n".join(f"{source}: {sentence}" for sentence in design.without_room))
         return design
@@ -155,8 +168,9 @@ def _surveyed(
     design: Design, jobs: int, nodes: Nodes | None, limit: TimeLimit, progress: RunProgress
 ) -> Surveyed:
     """Survey ``design``; after an interruption, or the end of its time, return what there is."""
-    if design.homeless:  # failures would look harmless to the VMs that do not run
-        return nothing_tried(design.datacenter, design.basis, is_quick=design.options.is_quick)
+    if why := design.without_room:  # failures would look harmless to the VMs that do not run
+        found = nothing_tried(design.datacenter, design.basis, is_quick=design.options.is_quick)
+        return replace(found, result=replace(found.result, without_room=tuple(why)))
     whole, limit = limit, limit.part(_VERIFIED_SHARE if design.options.verifies else 1.0)
     try:
         with enforced(limit):

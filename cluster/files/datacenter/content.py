@@ -41,6 +41,8 @@ class FileContent:
         self.data: CarriedData | None = None
         self.dropped: Sequence[Dropped] | None = None
         self.has_new_hosts = False
+        #: If it is a list, the checks add each lack of room to it, and accept the file.
+        self.shortfalls: list[str] | None = None
         #: The file and its bases, the lowest first; none for a file that stands alone.
         self.layers: Sequence[Layer] = ()
         self._datasets = datasets

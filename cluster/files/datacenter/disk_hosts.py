@@ -12,6 +12,7 @@ from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import catalog_of, volumes
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.base.reasons import caused_by
 from fusion.errors import InvalidInput
 from fusion.policy.disk_hosts import spread
 from fusion.spec import Datacenter, HostSpec, PlannedVm
@@ -63,11 +64,16 @@ def with_chosen_hosts(
         chosen = spread(empty)  # the check of the data then says which host lacks how much
     for place, plan in enumerate(vms):
         if not all(plan.disk_hosts):
-            plans[place] = replace(plan, disk_hosts=[chosen[it].host or "" for it in plan.names])
+            # A file that may be too small keeps the VMs without room, and overfills hosts.
+            local = {host for entry in file.storage.local for host in entry.hosts}
+            own = (it.name for it in datacenter.hosts if it.cluster == plan.cluster)
+            spare = cycle([name for name in own if name in local] or [""])
+            found_hosts = [chosen[it].host or next(spare) for it in plan.names]
+            plans[place] = replace(plan, disk_hosts=found_hosts)
             for name in islice((it for it in plan.names if chosen[it].host is None), 1):
-                mistakes.add(
-                    plan.place, f"no host can take VM {name}'s volumes: {chosen[name].why}"
-                )
+                why = chosen[name].why
+                sentence = f"no host can take VM {name}'s volumes: {why}"
+                mistakes.add(plan.place, caused_by(sentence, why) if all(found_hosts) else sentence)
     return VmPlans(plans)
 
 
@@ -110,4 +116,4 @@ def _violations(vm: PlannedVm, host: HostSpec | None) -> Iterator[tuple[str, str
         check_spec(spec, [host] if host.cluster == spec.cluster else [])
     except InvalidInput as problem:
         key, _, sentence = str(problem).removeprefix(PLACE).partition(": ")
-        yield key, sentence
+        yield key, caused_by(sentence, problem)

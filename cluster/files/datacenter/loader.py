@@ -49,6 +49,7 @@ from cluster.files.datacenter.schema.mistakes import (
 )
 from cluster.files.datacenter.schema.readers import Unreadable
 from cluster.files.datacenter.schema.schema import LATER_NAMES, DatacenterFile
+from fusion.base.reasons import is_lack_of_room
 from fusion.hosts.chassis import with_separable_hosts
 from fusion.spec import Datacenter
 
@@ -65,6 +66,7 @@ __all__ = [
     "is_path",
     "load",
     "load_checked",
+    "load_overfull",
     "scenarios",
     "source_files",
 ]
@@ -128,6 +130,26 @@ def load_checked(
     return datacenter, checked
 
 
+def load_overfull(
+    source: str, *, datasets: Path | None, replaced: Mapping[str, Any]
+) -> tuple[Datacenter, Sequence[str]]:
+    """Return what ``load`` does, even if the VMs don't fit, and a sentence on each shortfall.
+
+    A datacenter with shortfalls can be studied, but not launched.
+    """
+    try:
+        return load(source, datasets=datasets, replaced=replaced), ()
+    except DatacenterFileError as error:
+        if not all(map(is_lack_of_room, error.mistakes)):
+            raise
+        content = FileContent(read_source(source), datasets=datasets, replaced=replaced)
+        content.shortfalls = shortfalls = list[str]()
+        datacenter = check_content(content, replaced=replaced).expand()
+        if not shortfalls:  # they are in its second site
+            raise
+        return datacenter, list(dict.fromkeys(shortfalls))
+
+
 def _load_site(
     source: str,
     *,
@@ -185,7 +207,10 @@ class CheckedFile:
             check_own_vms,
         )
 
-        datacenter, mistakes = expand(self.file, self.hosts, self.vms), Mistakes()
+        datacenter, mistakes = (
+            expand(self.file, self.hosts, self.vms),
+            Mistakes(self.content.shortfalls),
+        )
         check_own_vms(datacenter, mistakes)
         check_admission(datacenter, mistakes)
         check_controllers(self.file, datacenter, mistakes)
@@ -272,7 +297,7 @@ def check_content(
         file = with_platform(own)
         if speed is not None:
             file = file.changed(speed=speed)
-        mistakes = Mistakes()
+        mistakes = Mistakes(content.shortfalls)
         hosts = host_plans(file, mistakes, content.parts)
         file = with_full_host_names(file, hosts, mistakes)
         file = with_disk_hosts(file, hosts, mistakes)

@@ -9,7 +9,7 @@ from dataclasses import asdict, dataclass, field, replace
 from enum import StrEnum
 from typing import Any
 
-from cluster.tools.remedies.sorts import Reason
+from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.remedies.table import remedy_for
 from cluster.tools.survey.analysis.failures import Failure, surveyed_failures
 from cluster.tools.survey.analysis.harm import Case, Harm, TrialMethod
@@ -125,6 +125,7 @@ class Loss:
     after_repair: bool = False
     rebuilt_s: float | None = field(default=None, kw_only=True)
     data_lost: bool = field(default=False, kw_only=True)  # volumes of its VMs
+    lost_writes_s: float = field(default=0.0, kw_only=True)  # by a restart from a copy
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,6 +211,14 @@ class SingleFailure:
     host: FailedHost | None = None
     #: Whether it causes no more than a failover.
     harmless: bool = False
+    #: Longest period whose writes a restart from a copy can lose.
+    lost_writes_s: float = 0.0
+    #: Whether acknowledged data is lost in another way.
+    data_lost: bool = False
+
+    @property
+    def loses_data(self) -> bool:
+        return self.data_lost or bool(self.lost_writes_s)
 
     @property
     def vms_down(self) -> int:
@@ -264,6 +273,8 @@ class SurveyResult:
     untried_racks_and_arrays: tuple[str, ...] = ()
     #: Number of hosts by cluster.
     cluster_hosts: dict[str, int] = field(default_factory=dict)
+    #: Sentences on the VMs that don't fit, if that is why nothing was simulated.
+    without_room: tuple[str, ...] = ()
 
     @property
     def leads_with_failures(self) -> bool:
@@ -561,6 +572,7 @@ def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons) -> Singl
             each.after_repair,
             rebuilt_s=each.rebuilt_s,
             data_lost=each.data_lost,
+            lost_writes_s=each.lost_writes_s,
         )
         for each in _effects(result.harms, {}, datacenter)
     )
@@ -577,6 +589,8 @@ def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons) -> Singl
         vms=result.fates,
         host=_failed_host(failure, datacenter),
         harmless=is_harmless(result, reasons) and not why_open(result, datacenter),
+        lost_writes_s=result.lost_writes_s,
+        data_lost=bool(result.lost) or result.has_unexplained_loss,
     )
 
 
@@ -613,15 +627,20 @@ def _effects(
                 periods=periods,
                 rebuilt_s=harm.rebuilt_s if math.isfinite(harm.rebuilt_s) else None,
                 data_lost=harm.loses_data,
+                lost_writes_s=harm.lost_writes_s,
             )
             if name in why:
                 reason = why[name]
+                remedy = remedy_for(reason, datacenter)
+                if remedy and harm.lost_writes_s and reason.sort is not Sort.OLD_COPY:
+                    of_writes = remedy_for(Reason(Sort.OLD_COPY, name), datacenter)
+                    remedy += f"; to lose fewer writes, {of_writes}"
                 effect = replace(
                     effect,
                     why=reason.text,
                     sort=reason.sort,
                     about=reason.about,
-                    remedy=remedy_for(reason, datacenter),
+                    remedy=remedy,
                 )
             found.append(effect)
     return tuple(sorted(found, key=lambda each: (-each.until_repair, -each.lost_s)))

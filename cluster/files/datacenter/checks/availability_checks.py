@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from cluster.files.datacenter.expansion.plan import Mistakes
+from fusion.base.reasons import LackOfRoom
 from fusion.policy.host_vms import workloads_only
 from fusion.spec import Datacenter
 from fusion.studies.capacity.reserves import Reserves
@@ -22,8 +23,10 @@ def check_own_vms(datacenter: Datacenter, mistakes: Mistakes) -> None:
             has, needed = distinct_sizes(host.vm_memory_bytes, needed_bytes[host.name])
             mistakes.add(
                 "vms",
-                f"VMs with belongs_to_host need {needed} of memory on {host.name}, which has only "
-                f"{has} for VMs",
+                LackOfRoom(
+                    f"VMs with belongs_to_host need {needed} of memory on {host.name}, which has "
+                    f"only {has} for VMs"
+                ),
             )
 
 
@@ -33,4 +36,5 @@ def check_admission(datacenter: Datacenter, mistakes: Mistakes) -> None:
     for index, cluster in enumerate(datacenter.clusters):
         verdict = reserves.verdict(cluster)
         if verdict is not None and not verdict.admitted:
-            mistakes.add(f"clusters[{index}].admission", f"cluster {cluster.name} {verdict.why}")
+            why = LackOfRoom(f"cluster {cluster.name} {verdict.why}")
+            mistakes.add(f"clusters[{index}].admission", why)

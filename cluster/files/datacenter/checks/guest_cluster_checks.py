@@ -24,6 +24,7 @@ from fusion.availability.guest_clusters.spec import (
     SIGN_S,
     rule_name,
 )
+from fusion.base.reasons import LackOfRoom
 from fusion.base.valid_names import MAX_NAME_LENGTH
 from fusion.storage.catalog import Catalog
 from fusion.units import format_duration, format_size
@@ -117,9 +118,11 @@ def _of_volume(entry: GuestCluster, free: Counter[str], catalog: Catalog) -> _Fo
     elif not volume.thin and volume.size > free[datastore]:
         yield (
             "volume.size",
-            f"{format_size(volume.size)} doesn't fit on {datastore}, which has "
-            f"{format_size(max(free[datastore], 0))} left after other thick volumes; reduce the "
-            "size, or set thin: true",
+            LackOfRoom(
+                f"{format_size(volume.size)} doesn't fit on {datastore}, which has "
+                f"{format_size(max(free[datastore], 0))} left after other thick volumes; reduce "
+                "the size, or set thin: true"
+            ),
         )
     elif not volume.thin:
         free[datastore] -= volume.size

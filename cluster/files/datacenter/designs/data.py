@@ -18,6 +18,7 @@ from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.pool_schema import Local, Pool
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.storage_schema import Datastore
+from fusion.base.reasons import LackOfRoom
 from fusion.settings.platforms import defaults_of
 from fusion.spec import Datacenter, VolumeSpec
 from fusion.storage.local_volumes import entry_of
@@ -127,12 +128,12 @@ def check_local_room(
                     "; to hold all the replicas as well, each host needs "
                     f"{format_size(needed_bytes)}"
                 )
-            mistakes.add(f"storage.local[{row}]", sentence)
+            mistakes.add(f"storage.local[{row}]", LackOfRoom(sentence))
 
 
 def too_little_room(datastore: str, needed_bytes: int, room_bytes: int) -> str:
     needed, room = distinct_sizes(needed_bytes, room_bytes)
-    return (
+    return LackOfRoom(
         f"the VMs don't fit: {datastore} is short by {format_size(needed_bytes - room_bytes)}, "
         f"because they need {needed} and it holds {room}; add disks or hosts"
     )

@@ -18,6 +18,7 @@ from cluster.files.datacenter.schema.values import MAX_COUNT, unit_of_size
 from cluster.files.datacenter.schema.vm_schema import Flavour, VmGroup
 from cluster.files.datacenter.schema.workload_schema import ConstantLoad, TraceLoad, TracesLoad
 from fusion.base.blocks import block_of
+from fusion.base.reasons import caused_by, is_lack_of_room
 from fusion.base.valid_names import MAX_NAME_LENGTH, size_of_name
 from fusion.errors import InvalidInput
 from fusion.spec import Workload
@@ -31,14 +32,21 @@ _IN_TURN = frozenset({"mhz", "power", "initial_host"})
 
 
 class Mistakes:
-    """Collector of mistakes with their places."""
+    """Collector of mistakes with their places.
 
-    def __init__(self) -> None:
+    Given a list of ``shortfalls``, a lack of room is added to that, and is no mistake.
+    """
+
+    def __init__(self, shortfalls: list[str] | None = None) -> None:
         self.sentences: list[str] = []
+        self._shortfalls = shortfalls
 
     def add(self, place: str, sentence: str) -> None:
         """Add ``sentence``; each of its lines is a mistake of its own."""
-        self.sentences += [f"{place}: {line}" for line in sentence.split("\n")]
+        if self._shortfalls is not None and is_lack_of_room(sentence):
+            self._shortfalls.append(sentence)
+        else:
+            self.sentences += [caused_by(f"{place}: {it}", sentence) for it in sentence.split("\n")]
 
 
 @dataclass(frozen=True, slots=True)

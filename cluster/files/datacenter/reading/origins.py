@@ -15,6 +15,7 @@ from cluster.files.datacenter.reading.lines import END_OF_KEY, WrittenFile
 from cluster.files.datacenter.reading.sources import Source
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError, place_of
 from cluster.files.datacenter.schema.readers import Flaw
+from fusion.base.reasons import caused_by, is_lack_of_room
 
 #: Entry that a sentence refers to, as in "is also a name in vms[3]".
 _OTHER_ENTRY = re.compile(r"(?<= )(?P<list>[a-z_.]+)\[[0-9]+\](?:\.[a-z_]+|\[[0-9]+\])*")
@@ -86,12 +87,16 @@ class Origins:
             return flaws
         return {(self.origin_of(place_of(it.path)), it.kind): it for it in flaws}.values()
 
-    def mistake_in(self, file: Source, mistake: str, note: str = "") -> str:
-        """Return a mistake whose place is one of ``file``, and keep its line for the message."""
-        named = mistake if file is self.top else f"{file.name}: {mistake}"
+    def mistake_in(self, file: Source, mistake: str, note: str = "", user: str = "") -> str:
+        """Return a mistake whose place is one of ``file``, and keep its line for the message.
+
+        The message starts with ``user``, the file whose changes have made the value wrong.
+        """
+        named = mistake if file is self.top else caused_by(f"{file.name}: {mistake}", mistake)
         line = self._line(file, mistake)
         where = f"{file.name}, {line}" if line else file.name
-        self._messages.setdefault(named, f"{where}{note}: {mistake}" if line or note else named)
+        message = f"{where}{note}: {mistake}" if line or note else named
+        self._messages.setdefault(named, f"{user}, applied to {message}" if user else message)
         return named
 
     def error(self, mistakes: Iterable[str]) -> DatacenterFileError:
@@ -127,7 +132,10 @@ class Origins:
 
         sentence = _OTHER_ENTRY.sub(described, sentence)
         note = self._note_on_change(place, file) if with_changes else ""
-        return self.mistake_in(file, f"{written}{colon}{sentence}", note)
+        # The base of a design has passed the checks, and any file can take room from its base.
+        may_be_changed = with_changes and (self._carried is not None or is_lack_of_room(mistake))
+        user = self.default.name if may_be_changed and file is not self.default and not note else ""
+        return self.mistake_in(file, caused_by(f"{written}{colon}{sentence}", mistake), note, user)
 
     def _note_on_change(self, place: str, file: Source) -> str:
         change = next(filter(None, map(self.of_changes.get, _beginnings(place))), None)

@@ -24,7 +24,10 @@ class Usage:
 
 @dataclass(frozen=True, slots=True)
 class Shortage:
-    """VMs that find no host at the launch, and a clause on ``how_much`` is lacking."""
+    """VMs that find no host at the launch, and a clause on ``how_much`` is lacking.
+
+    There are no ``vms`` if the design can't be launched at all, as for lack of storage.
+    """
 
     vms: int
     memory_bytes: int
@@ -60,6 +63,8 @@ class Capacity:
     #: Clusters that cannot tolerate a host failure, and those for which that is doubtful.
     intolerant: tuple[str, ...] = ()
     doubtful: tuple[str, ...] = ()
+    #: Reason for the first of these.
+    why_intolerant: str = ""
     #: None if all VMs fit.
     shortage: Shortage | None = None
     #: Clauses on the clusters that lack CPU even with all their hosts. Their VMs run, but slowly.

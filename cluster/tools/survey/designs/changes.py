@@ -126,12 +126,14 @@ def _of_capacity(before: Column, after: Column) -> Iterator[Change]:
     for clause in _new_cpu_shortages(old, new):
         yield Change(Direction.WORSE, Topic.CPU, f"the VMs don't fit: {clause}")
     if new.intolerant and not old.intolerant:
-        yield Change(Direction.WORSE, Topic.TOLERANCE, "it can't tolerate a host failure")
+        text = f"it can't tolerate a host failure: {new.why_intolerant}"
+        yield Change(Direction.WORSE, Topic.TOLERANCE, text)
     if old.intolerant and not (new.intolerant or new.doubtful):
         text = f"it tolerates a host failure, unlike cluster {some_of(old.intolerant)}"
         yield Change(Direction.BETTER, Topic.TOLERANCE, text)
+    down = "it can't tolerate a host failure" if new.intolerant else ""
     if before.setup.memory_rules == after.setup.memory_rules:
-        yield from _of_usage(Topic.MEMORY, old.memory_after_failure, new.memory_after_failure)
+        yield from _of_usage(Topic.MEMORY, old.memory_after_failure, new.memory_after_failure, down)
     else:
         yield Change(
             Direction.NOT_COMPARED, Topic.MEMORY, "memory, because the memory rules differ"
@@ -143,11 +145,8 @@ def _of_capacity(before: Column, after: Column) -> Iterator[Change]:
             text = f"storage, because {undescribed[0]} doesn't specify its size"
             yield Change(Direction.NOT_COMPARED, Topic.STORAGE, text)
         return
-    for change in _of_usage(Topic.STORAGE, old.storage_after_failure, new.storage_after_failure):
-        if change.direction is Direction.BETTER and (lack := _lack_of_data(old, new)):
-            yield Change(Direction.NOT_COMPARED, Topic.STORAGE, f"storage, because {lack}")
-        else:
-            yield change
+    doubt = _lack_of_data(old, new) or down
+    yield from _of_usage(Topic.STORAGE, old.storage_after_failure, new.storage_after_failure, doubt)
 
 
 def _lack_of_data(old: Capacity, new: Capacity) -> str:
@@ -160,8 +159,13 @@ def _lack_of_data(old: Capacity, new: Capacity) -> str:
     return f"it holds only {now} (was {was})"
 
 
-def _of_usage(topic: Topic, old: Usage, new: Usage) -> Iterator[Change]:
-    if _differ(old.share, new.share, LEAST_USAGE):
+def _of_usage(topic: Topic, old: Usage, new: Usage, doubt: str) -> Iterator[Change]:
+    """Yield the change after a host failure. With a ``doubt``, free room is no improvement."""
+    if not _differ(old.share, new.share, LEAST_USAGE):
+        return
+    if doubt and new.share < old.share:
+        yield Change(Direction.NOT_COMPARED, topic, f"{topic}, because {doubt}")
+    else:
         is_left = math.isfinite(new.share)
         now = f"{topic} is {format_percent(new.share)} full" if is_left else f"no {topic} is left"
         text = f"{now} after a host failure (was {format_usage(old)})"

@@ -63,6 +63,7 @@ def _capacity(capacity: Capacity) -> dict[str, Any]:
         "vms_without_ha": capacity.vms_without_ha,
         "intolerant_clusters": capacity.intolerant,
         "doubtful_clusters": capacity.doubtful,
+        "why_intolerant": capacity.why_intolerant,
         "shortage": capacity.shortage and asdict(capacity.shortage),
         "cpu_shortages": capacity.cpu_shortages,
     }

@@ -117,10 +117,10 @@ def _hosts(column: Column) -> Cell:
 
 def _vms(column: Column, first: Column) -> Cell:
     planned, shortage = len(column.setup.vms), column.capacity.shortage
-    notes = [format_shortage(shortage)] if shortage else []
+    notes = [f"{format_shortage(shortage)}: {shortage.how_much}"] if shortage else []
     if missing := column.missing_vms(first):
         notes.append(f"{len(missing):,} missing or off")
-    running = max(planned - shortage.vms, 0) if shortage else planned
+    running = max(planned - (shortage.vms or planned), 0) if shortage else planned
     return Cell(f"{running:,}", "; ".join(notes))
 
 
@@ -155,8 +155,11 @@ def _tolerance(column: Column) -> Cell:
     clusters = capacity.intolerant or capacity.doubtful
     if not clusters:
         return Cell("yes", "except VMs without HA" if capacity.vms_without_ha else "")
-    named = format_names(clusters, _MOST_NAMED) if column.setup.clusters > 1 else ""
-    return Cell("no" if capacity.intolerant else "doubtful", named)
+    why = capacity.why_intolerant
+    if column.setup.clusters > 1:
+        first = f"in {clusters[0]}, " if len(clusters) > 1 else ""
+        why = f"{format_names(clusters, _MOST_NAMED)}: {first}{why}"
+    return Cell("no" if capacity.intolerant else "doubtful", why)
 
 
 def _failure_rows(columns: Sequence[Column], kind: FailureKind) -> Iterator[Row]:

@@ -79,6 +79,8 @@ def format_redundancy(redundancy: Redundancy) -> str:
 
 def format_shortage(shortage: Shortage) -> str:
     """Return ``5 VMs with 160 GiB don't fit``."""
+    if not shortage.vms:
+        return "the VMs don't fit"
     verb = "doesn't" if shortage.vms == 1 else "don't"
     return (
         f"{format_count(shortage.vms, 'VM')} ({format_size(shortage.memory_bytes)} of memory) "

@@ -69,7 +69,7 @@ def _item(entry: Entry) -> Markup:
     spot = entry.first
     return element(
         "li",
-        element("strong", f"{spot.finding}. {spot.failure}"),
+        element("strong", entry.title),
         format_names([effect.name for effect in spot.services], _MOST_NAMES),
         element("small", spot.services[0].why),
         same_remedy(entry, commands=False),

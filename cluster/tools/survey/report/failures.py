@@ -7,7 +7,7 @@ from cluster.files.reports.tables import Cells, grid
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import Loss, SingleFailure, SurveyResult
 from cluster.tools.survey.terminal.clusters import by_cluster, ungrouped
-from cluster.tools.survey.terminal.failure_words import by_harm_to_vms, other_effects
+from cluster.tools.survey.terminal.failure_words import by_harm_to_vms, data_lost_in, other_effects
 from cluster.tools.survey.terminal.words import remarks_on_parts, span
 from fusion.chaos.experiment.formatting import NOTHING, format_count
 from fusion.health.vm_fates.words import format_reasons, format_returned
@@ -62,7 +62,8 @@ def failures_of_vms(result: SurveyResult) -> list[Child]:
     groups, basis = by_cluster(result), result.services_from
     grouped = by_harm_to_vms([single for group in groups for single in group.harmless])
     others = by_harm_to_vms(ungrouped(result, groups))
-    harmless = [it for it in result.singles if not (it.vms or it.effects or it.problem)]
+    with_effect = {it.failure for it in by_harm_to_vms(result.singles)}
+    harmless = [it for it in result.singles if it.failure not in with_effect]
     count = format_count(sum(single.equal for single in grouped), "host failure")
     heading = element("summary", f"{count} from which all VMs recover")
     folded = element("details", heading, _table_of_vms("Harmless host failures", grouped, basis))
@@ -83,8 +84,9 @@ def _cells_of_vms(single: SingleFailure, basis: Basis) -> Cells:
     remarks = "; ".join(remarks_on_parts(single.equal - 1, single.assumed))
     count = element("strong", f"{single.vms_down:,}", class_="down") if single.vms_down else "0"
     others = "; ".join(other_effects(single, basis))
+    lost = data_lost_in(single) and element("strong", data_lost_in(single), class_="down lost")
     return (
-        [single.failure, element("small", remarks) if remarks else None],
+        [single.failure, element("small", remarks) if remarks else None, lost],
         count if single.vms or not single.problem else NOTHING,
         [format_reasons(single.vms), element("small", others) if others else None],
         format_returned(single.vms) or NOTHING,
@@ -110,6 +112,9 @@ def _cell(effect: Loss | None) -> Markup:
         return element("td")
     if effect.data_lost:
         return element("td", "data lost", class_="long")
+    if effect.lost_writes_s:
+        down = "repair" if effect.until_repair else span(effect.lost_s)
+        return element("td", f"{down}, writes lost", class_="long")
     if effect.until_repair:
         return element("td", "repair", class_="long")
     return element("td", span(effect.lost_s), class_="some" if effect.lost_s >= _SHORT_S else None)

@@ -18,7 +18,11 @@ from cluster.tools.survey.report.verification import simulated_years
 from cluster.tools.survey.report.weak_spots import weak_spots
 from cluster.tools.survey.result import SurveyResult
 from cluster.tools.survey.terminal import verification_text
-from cluster.tools.survey.terminal.failure_words import failure_headline, worst_failure
+from cluster.tools.survey.terminal.failure_words import (
+    failure_headline,
+    with_lost_data,
+    worst_failure,
+)
 from cluster.tools.survey.terminal.words import (
     extent,
     headline,
@@ -50,7 +54,8 @@ def page(
 
     ``name`` is that of the datacenter file, and ``command`` repeats the survey.
     """
-    title = failure_headline(result) if result.leads_with_failures else headline(result.services)
+    of_services = with_lost_data(headline(result.services), result)
+    title = failure_headline(result) if result.leads_with_failures else of_services
     lead = worst_failure(result) if result.leads_with_failures else summary(result)
     of_vms = section("Impact on VMs", failures_of_vms(result))
     by_failure = [host_failures(result), of_vms] if result.singles else []

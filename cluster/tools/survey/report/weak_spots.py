@@ -10,7 +10,7 @@ from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import Effect, SurveyResult, WeakSpot
 from cluster.tools.survey.terminal.entries import Entry, entries_of, shown_spots
 from cluster.tools.survey.terminal.spot_words import other_vms, outages, reasons
-from cluster.tools.survey.terminal.words import in_brief, lost_data, remarks, span
+from cluster.tools.survey.terminal.words import in_brief, lasting, lost_data, remarks, span
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
 
@@ -81,7 +81,7 @@ def _entry(entry: Entry, basis: Basis) -> Markup:
         "li",
         element(
             "div",
-            element("h3", f"{spot.finding}. {spot.failure}", element("small", more)),
+            element("h3", entry.title, element("small", more)),
             lost,
             [element("p", each, class_="down") for each in outages(spot, _MOST_NAMES)],
             _reasons(spot),
@@ -105,7 +105,7 @@ def _timeline(spot: WeakSpot) -> Markup:
         for part in spot.parts
     ]
     effects = [*spot.services, *spot.beside]
-    rows = [Row(each.name, _bars(each)) for each in effects[:_MOST_SERVICES]]
+    rows = [Row(each.name, _bars(each, spot.ends_s)) for each in effects[:_MOST_SERVICES]]
     more = len(effects) - len(rows)
     failure_periods = [(part.from_s, part.to_s) for part in spot.parts]
     return element(
@@ -119,8 +119,9 @@ def _timeline(spot: WeakSpot) -> Markup:
     )
 
 
-def _bars(effect: Effect) -> list[Bar]:
-    return [
+def _bars(effect: Effect, ends_s: float) -> list[Bar]:
+    """Return the outages. One that the repair doesn't end runs to the edge, as an arrow."""
+    bars = [
         Bar(
             period.from_s,
             period.to_s,
@@ -130,3 +131,7 @@ def _bars(effect: Effect) -> list[Bar]:
         )
         for period in effect.periods
     ]
+    if bars and effect.after_repair:
+        last, title = bars.pop(), f"{effect.name} is down {lasting(effect)}"
+        bars.append(Bar(last.from_s, ends_s, f"{last.style} open", title, "stays down"))
+    return bars

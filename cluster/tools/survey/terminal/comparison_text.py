@@ -42,7 +42,7 @@ def comparison_lines(comparison: Comparison) -> Iterator[Line]:
         for entry in entries[:_MOST_SPOTS]:
             spot = entry.first
             names = format_names([effect.name for effect in spot.services], MOST_NAMES)
-            yield f"{spot.finding:3}  ", f"{spot.failure}: {names}"
+            yield entry.line(f"{spot.failure}: {names}")
             yield from other_lines(entry)
         if (more := len(entries) - _MOST_SPOTS) > 0:
             yield "     ", f"and {more} more"

@@ -18,6 +18,23 @@ class Entry:
     remedies: tuple[str, ...]
     first: WeakSpot
     others: tuple[WeakSpot, ...]
+    #: Whether an earlier entry starts with the same weak spot, for other services.
+    continues: bool = False
+
+    @property
+    def title(self) -> str:
+        """The failure after its number, with which only one entry starts."""
+        number, failure = self.first.finding, self.first.failure
+        return f"Also in no. {number}: {failure}" if self.continues else f"{number}. {failure}"
+
+    def line(self, text: str) -> tuple[str, str]:
+        """Return ``text`` after that number, for a terminal."""
+        number = self.first.finding
+        return (
+            ("     ", f"also in no. {number}: {text}")
+            if self.continues
+            else (f"{number:3}  ", text)
+        )
 
 
 def shown_spots(result: SurveyResult) -> list[WeakSpot]:
@@ -36,7 +53,13 @@ def entries_of(spots: Sequence[WeakSpot]) -> list[Entry]:
     keys: dict[tuple[int, ...], list[str | int]] = {}
     for key, places in helped.items():
         keys.setdefault(tuple(places), []).append(key)
-    return [_entry([_part(spots[it], ours) for it in places]) for places, ours in keys.items()]
+    found: list[Entry] = []
+    leading = set[int]()
+    for places, ours in keys.items():
+        entry = _entry([_part(spots[it], ours) for it in places])
+        found.append(replace(entry, continues=places[0] in leading))
+        leading.add(places[0])
+    return found
 
 
 def _key(spot: WeakSpot, effect: Effect) -> str | int:
@@ -47,7 +70,15 @@ def _key(spot: WeakSpot, effect: Effect) -> str | int:
 def _part(spot: WeakSpot, keys: Sequence[str | int]) -> WeakSpot:
     ours = tuple(each for each in spot.services if _key(spot, each) in keys)
     others = (each for each in spot.services if _key(spot, each) not in keys)
-    return replace(spot, services=ours, beside=(*others, *spot.beside))
+    part = replace(spot, services=ours, beside=(*others, *spot.beside))
+    if not any(each.lost_writes_s for each in spot.services):
+        return part
+    # Lost writes belong to the remedy of the services that lose them.
+    own_s = max(each.lost_writes_s for each in ours)
+    keeps_entries = own_s or any(each.data_lost for each in ours)
+    return replace(
+        part, lost_writes_s=own_s, lost_entries=spot.lost_entries if keeps_entries else 0.0
+    )
 
 
 def _entry(spots: Sequence[WeakSpot]) -> Entry:

@@ -204,6 +204,7 @@ def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
 
 
 def _entry(entry: Entry, basis: Basis) -> Iterator[Line]:
+    yield entry.line(heading(entry.first))
     yield from _spot(entry.first)
     if vms := other_vms(entry.first, basis):
         yield "       ", vms
@@ -224,7 +225,6 @@ def other_lines(entry: Entry) -> Iterator[Line]:
 
 
 def _spot(spot: WeakSpot) -> Iterator[Line]:
-    yield f"{spot.finding:3}  ", heading(spot)
     if lost := lost_data(spot):
         yield "       ", lost
     for clause in (*outages(spot, MOST_NAMES), *reasons(spot, MOST_REASONS)):

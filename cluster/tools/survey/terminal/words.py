@@ -123,9 +123,13 @@ def in_brief(spot: WeakSpot, most_names: int) -> str:
 def lost_data(spot: WeakSpot) -> str:
     """Return a clause on the acknowledged writes that are lost; empty if none are."""
     if spot.lost_writes_s:
-        return f"up to {format_span(spot.lost_writes_s)} of writes are lost"
+        return lost_writes(spot.lost_writes_s)
     entries = format_count(int(spot.lost_entries), "acknowledged entry")
     return f"{entries} lost" if spot.lost_entries else ""
+
+
+def lost_writes(period_s: float) -> str:
+    return f"up to {format_span(period_s)} of writes are lost"
 
 
 def overfilled_hosts(result: SurveyResult) -> list[str]:
@@ -174,6 +178,8 @@ def summary(result: SurveyResult) -> str:
 
 def extent(result: SurveyResult) -> list[str]:
     """Return sentences about everything that was tried, and what was not."""
+    if result.without_room:
+        return [f"Not simulated: {'; '.join(result.without_room)}."]
     if not result.runs:
         return [f"None of {format_count(result.failures, 'failure')} was tested."]
     left = result.different - len(result.singles)

@@ -38,7 +38,8 @@ _RARE_SAMPLES_S = 60.0
 #: The failures that a quick survey leaves out.
 NOT_TRIED = (
     "Not tested: hangs, site-wide power cuts, link faults, single-VM faults, full datastores, "
-    "loss of the VRM, and two failures at once. Run without --quick to test them."
+    "loss of the VRM, and two failures at once. A full survey (without --quick) tests them, for "
+    "one or two designs at a time."
 )
 
 

@@ -1,6 +1,7 @@
 """``survey --quick --compare`` simulates small designs, and puts them side by side."""
 
 import json
+import re
 from xml.etree import ElementTree
 
 import pytest
@@ -136,6 +137,82 @@ def test_a_design_without_room_says_by_how_much_and_is_not_simulated(fusion, tmp
     assert (design["better"], design["failures"]["host"]["worst"]) == ([], None)
     [error] = ElementTree.parse(junit).iter("error")
     assert "Not simulated: wiki will not start" in error.get("message")
+
+
+def redesigned(folder, base, name, hosts=3, memory="16GiB", **keys):
+    host = {"name": "h{}", "count": hosts, "cores": 8, "memory": memory, "dom0": "none"}
+    tree = {"base": base, "replaces": ["hosts", "storage", "clusters"], "hosts": [host]}
+    file = folder / f"{name}.yaml"
+    file.write_text(json.dumps(tree | keys), "utf-8")
+    return str(file)
+
+
+def sized(storage, **size):
+    return {kind: [entry | {"used": 0} | size] for kind, [entry] in storage.items()}
+
+
+@pytest.mark.parametrize(
+    ("keys", "how_much"),
+    [
+        ({"storage": sized(CEPH, disks="250GiB")}, "holds only 250 GiB (short by 50 GiB)"),
+        ({"storage": sized(CEPH, disks="50GiB")}, "holds only 50 GiB (short by 250 GiB)"),
+        ({"storage": sized(ZFS, capacity="90GiB")}, "across all its hosts is short by 30 GiB"),
+        ({"storage": CEPH, "memory": "3GiB"}, "of the memory"),
+        ({"storage": ZFS, "memory": "3GiB"}, "of the memory"),
+    ],
+)
+def test_a_design_that_a_launch_would_refuse_gets_a_column(fusion, tmp_path, keys, how_much):
+    estate = written(tmp_path, "estate", vm={"volumes": [{"size": "100GiB", "thin": False}]})
+    small, out = redesigned(tmp_path, estate, "small", **keys), tmp_path / "out"
+    done = compare(
+        fusion, estate, small, options=("--json", "--within", "1ms", "--report", str(out))
+    )
+    assert done.code == 3
+    design = done.document["designs"][1]
+    assert how_much in design["capacity"]["shortage"]["how_much"]
+    assert (design["better"], bool(design["capacity"]["intolerant_clusters"])) == ([], True)
+    page = (out / "design-2" / "survey.html").read_text("utf-8")
+    assert ("Not simulated: " in page, "None of" in page) == (True, False)
+    refused = fusion("validate", small)
+    assert (refused.code, "small.yaml" in refused.err) == (2, True)
+
+
+def test_vms_without_ha_count_alike_in_all_designs(fusion, tmp_path):
+    estate, file = written(tmp_path, "all", storage=CEPH), tmp_path / "estate.yaml"
+    file.write_text(json.dumps({"base": estate, "vms": [{"match": "wiki", "ha": False}]}), "utf-8")
+    zfs = redesigned(tmp_path, str(file), "zfs", storage=ZFS)
+    local = {"local": [{"name": "disk", "hosts": "h*", "capacity": "9TiB"}]}
+    others = [
+        redesigned(tmp_path, str(file), f"local{n}", n, "99GiB", storage=local) for n in (1, 3)
+    ]
+    done = compare(fusion, str(file), zfs, *others, options=("--json", "--within", "1ms"))
+    first, replicated, *stranded = done.document["designs"]
+    for design in (first, replicated):
+        assert design["capacity"]["intolerant_clusters"] == []
+        assert not any("can't tolerate" in each for each in design["warnings"])
+    for design in stranded:
+        assert "2 of its VMs can run on only one host" in design["capacity"]["why_intolerant"]
+        assert design["better"] == []
+    assert stranded[0]["capacity"]["storage_after_failure"]["share"] is None
+
+
+def test_lost_writes_are_in_the_headline_and_not_remedied_by_ha(fusion, tmp_path):
+    file = tmp_path / written(tmp_path, "zfs", 2, storage=ZFS, services=[])
+    tree = json.loads(file.read_text("utf-8"))
+    tree["vms"][2]["ha"] = False
+    file.write_text(json.dumps(tree), "utf-8")
+    done = fusion(
+        "chaos", "survey", str(file), "--quick", "--jobs", "1", "--report", str(tmp_path / "out")
+    )
+    page = (tmp_path / "out" / "survey.html").read_text("utf-8")
+    for text in (done.out, page):
+        assert "2 of 3 failures leave VMs down; 2 failures lose data" in text
+    table, cards = page.split('class="spots"')
+    assert table.count("up to 15m of writes are lost") == 2
+    numbers = re.findall(r"<h3>(\d+)\.", cards)
+    assert len(set(numbers)) == len(numbers) > 1
+    [of_ha] = [each for each in cards.split("<h3>") if "enable HA" in each]
+    assert ("writes are lost" in of_ha, "gap open" in of_ha) == (False, True)
 
 
 def test_the_page_and_the_terminal_say_the_same(fusion, tmp_path):
