@@ -264,7 +264,9 @@ def test_rates_have_enough_scrapes_to_compare(scrape_s: float, tmp_path: Path) -
         "sum(datacenter:fusion_clock:rate)": 1.0,
         "sum(client:fusion_availability:ratio)": 0.25,
     }
-    at = {promql_duration(scrape * scrape_s): expected for scrape in (20, 21, 22, 23)}
+    # Scrape 23 fails. A series that is 5 minutes old has ended in Prometheus 3, but not yet in 2.
+    scrapes = (20, 21, 22, 23) if scrape_s < 300 else (20, 21, 22)
+    at = {promql_duration(scrape * scrape_s): expected for scrape in scrapes}
     assert yields(written(tmp_path, timing), f"{step}s", series, at) == ""
 
 
