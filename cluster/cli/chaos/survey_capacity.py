@@ -34,9 +34,7 @@ def capacity_of(design: Design) -> Capacity:
     stored = {each.name: each.allocated for each in found.datastores}
     in_pools = {pool.name: pool.filling(pool.worst(1)) for pool in pools_of(datacenter)}
     findings = (*findings_on_failures(found), *nearly_full(found.datastores))
-    shortage, intolerant = _shortage(design, found), _intolerant(clusters)
-    if shortage:
-        intolerant = dict.fromkeys((it.name for it in clusters), "its VMs don't fit") | intolerant
+    intolerant = _intolerant(clusters)
     keeps_storage = len(datacenter.hosts) > 1 or not all(it.on_hosts for it in datacenter.arrays)
     return Capacity(
         cpu=_fullest({it.name: it.cpu_load for it in clusters}),
@@ -50,7 +48,7 @@ def capacity_of(design: Design) -> Capacity:
         intolerant=tuple(intolerant),
         doubtful=tuple(found.doubted),
         why_intolerant=next(iter((intolerant or found.doubted).values()), ""),
-        shortage=shortage,
+        shortage=_shortage(design, found),
         cpu_shortages=tuple(cpu_shortages(datacenter)),
         rebuilds=dict(_rebuilds(datacenter)),
         lacks_space_for_copies=bool(found.missing_copies),

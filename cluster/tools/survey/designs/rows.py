@@ -152,6 +152,8 @@ def _usage(usage: Usage) -> Cell:
 
 def _tolerance(column: Column) -> Cell:
     capacity = column.capacity
+    if capacity.shortage:
+        return Cell("no", "VMs don't fit")
     clusters = capacity.intolerant or capacity.doubtful
     if not clusters:
         return Cell("yes", "except VMs without HA" if capacity.vms_without_ha else "")

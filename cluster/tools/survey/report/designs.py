@@ -108,7 +108,8 @@ def _table(comparison: SideBySide, sections: Sequence[Section]) -> Markup:
 
 def _section_rows(comparison: SideBySide, part: Section) -> Iterator[Markup]:
     width = len(comparison.columns) + 1
-    yield element("tr", element("th", part.title, scope="rowgroup", colspan=width))
+    title = element("span", part.title)
+    yield element("tr", element("th", title, scope="rowgroup", colspan=width))
     for row in part.rows:
         cells = [
             _cell(cell, _direction(comparison.changes.get(column.name, ()), part, row))

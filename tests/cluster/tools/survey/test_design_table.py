@@ -11,7 +11,7 @@ import pytest
 from cluster.cli.chaos.survey_designs import distinct_names
 from cluster.cli.chaos.survey_table import side_by_side_lines
 from cluster.cli.terminal.text import width_of
-from cluster.tools.survey.designs.capacity import Redundancy, Usage
+from cluster.tools.survey.designs.capacity import Redundancy, Shortage, Usage
 from cluster.tools.survey.designs.column import Column
 from cluster.tools.survey.designs.document import document_of
 from cluster.tools.survey.designs.rows import sections_of
@@ -40,6 +40,21 @@ def test_only_a_complete_result_says_none(design: Column, affected: str, staying
     found = cells(design)
     assert (found["VMs affected"], found["stay down"]) == (affected, staying_down)
     assert found["Writes lost"] == found["Services down"] == staying_down
+
+
+@pytest.mark.parametrize(
+    ("capacity", "text", "note"),
+    [
+        ({"vms_without_ha": 1}, "yes", "except VMs without HA"),
+        ({"intolerant": ("c",), "why_intolerant": "no quorum"}, "no", "no quorum"),
+        ({"doubtful": ("c",), "why_intolerant": "little room"}, "doubtful", "little room"),
+        ({"shortage": Shortage(0, 0, "no space")}, "no", "VMs don't fit"),
+    ],
+)
+def test_the_verdict_on_a_host_failure_has_its_reason(capacity, text: str, note: str) -> None:
+    rows = (row for part in sections_of([column(capacity=capacity)]) for row in part.rows)
+    [[cell]] = (row.cells for row in rows if row.label == "Can lose a host")
+    assert (cell.text, cell.note) == (text, note)
 
 
 def test_a_missing_array_cannot_fail_but_undescribed_switches_can() -> None:

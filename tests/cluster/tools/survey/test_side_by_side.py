@@ -170,7 +170,7 @@ def test_a_design_that_a_launch_would_refuse_gets_a_column(fusion, tmp_path, key
     assert done.code == 3
     design = done.document["designs"][1]
     assert how_much in design["capacity"]["shortage"]["how_much"]
-    assert (design["better"], bool(design["capacity"]["intolerant_clusters"])) == ([], True)
+    assert design["better"] == []
     page = (out / "design-2" / "survey.html").read_text("utf-8")
     assert ("Not simulated: " in page, "None of" in page) == (True, False)
     refused = fusion("validate", small)
