@@ -15,7 +15,7 @@ from cluster.files.datacenter.reading.lines import END_OF_KEY, WrittenFile
 from cluster.files.datacenter.reading.sources import Source
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError, place_of
 from cluster.files.datacenter.schema.readers import Flaw
-from fusion.base.reasons import caused_by, is_lack_of_room
+from fusion.base.reasons import caused_by
 
 #: Entry that a sentence refers to, as in "is also a name in vms[3]".
 _OTHER_ENTRY = re.compile(r"(?<= )(?P<list>[a-z_.]+)\[[0-9]+\](?:\.[a-z_]+|\[[0-9]+\])*")
@@ -132,8 +132,8 @@ class Origins:
 
         sentence = _OTHER_ENTRY.sub(described, sentence)
         note = self._note_on_change(place, file) if with_changes else ""
-        # The base of a design has passed the checks, and any file can take room from its base.
-        may_be_changed = with_changes and (self._carried is not None or is_lack_of_room(mistake))
+        # The base of a design has passed the checks on its own, so the design is the cause.
+        may_be_changed = with_changes and self._carried is not None
         user = self.default.name if may_be_changed and file is not self.default and not note else ""
         return self.mistake_in(file, caused_by(f"{written}{colon}{sentence}", mistake), note, user)
 

@@ -68,6 +68,7 @@ def test_a_vm_that_fits_no_new_host_is_named_where_it_was_written(files: Files) 
     mine = {"vms": [{"match": "db", "memory": "100GiB"}]}
     refusal = files.refusal(ESTATE, mine, DESIGN | {"hosts": [NEW[0] | {"memory": "64GiB"}]})
     assert "file1.yaml, line 6: vms[0].memory: " in refusal
+    assert "file2.yaml, applied to " in refusal
 
 
 def test_a_mistake_of_the_base_is_named_there(files: Files) -> None:
