@@ -27,6 +27,8 @@ AFTER_INSTANT_S = 35.0
 #: Time for which answers that are under way can still arrive after a fault has begun.
 _IN_FLIGHT_S = 0.1
 
+WITNESS = PartyRole.ARBITER.value
+
 _NETWORK_MECHANISMS = (FaultMechanism.LINK, FaultMechanism.PORT, FaultMechanism.UPLINK)
 
 
@@ -68,6 +70,18 @@ class InjectedFault:
         """Whether a silence can begin long after it: some requests pass, or links come up early."""
         is_intermittent = spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
         return is_intermittent or self.kind == FaultKind.SWITCH_DOWN
+
+    @property
+    def healed_s(self) -> float:
+        """Its real or planned end. Lost data doesn't come back."""
+        destroys_data = spec_of(self.kind).mode is FailureMode.DATA_LOSS
+        return math.inf if destroys_data else min(self.to_s, self.due_s)
+
+    @property
+    def is_permanent(self) -> bool:
+        """Whether it acts without a break until somebody heals it."""
+        is_intermittent = spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
+        return self.healed_s == math.inf and not is_intermittent
 
     @property
     def is_severe(self) -> bool:

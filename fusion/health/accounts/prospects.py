@@ -6,13 +6,11 @@ import math
 from dataclasses import replace
 
 from fusion.availability.guest_record.entries import DownCause
-from fusion.chaos.faults.kinds import FailureMode, spec_of
-from fusion.chaos.faults.party_names import ARBITER
 from fusion.health.accounts.causes import Ending, WaitCause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.health.accounts.waits import Wait
-from fusion.health.faults import InjectedFault
+from fusion.health.faults import WITNESS, InjectedFault
 from fusion.storage.pairs import PAIR_LEASE
 
 #: Causes after whose end a VM may still have to be started by hand.
@@ -31,7 +29,7 @@ def with_array_takeover(wait: Wait, facts: Facts) -> Wait:
         return wait
     faults = _acting_faults(facts, until_s=facts.now_s)
     for array in facts.datacenter.arrays:
-        own = [it for it in faults if {array.name, *array.nodes, ARBITER} & {*it.targets}]
+        own = [it for it in faults if {array.name, *array.nodes, WITNESS} & {*it.targets}]
         failed = {target for fault in own for target in fault.targets}
         if array.standby and array.name in wait.subject.split(" or "):
             takeover_s = max(array.takeover_s, PAIR_LEASE * facts.datacenter.heartbeat_interval_s)
@@ -82,23 +80,13 @@ def _healed_s(wait: Wait, facts: Facts) -> float | None:
     faults = _acting_faults(facts, until_s=facts.now_s - facts.notice_s)
     direct = [it for it in faults if wait.subject in it.targets]
     earlier = (it for it in faults if it.from_s <= wait.from_s + facts.notice_s)
-    if any(map(_is_permanent, direct)) or all(map(_is_permanent, direct or earlier)):
+    if any(it.is_permanent for it in direct) or all(it.is_permanent for it in direct or earlier):
         return math.inf
-    healed_s = max(map(_end_s, direct or faults))
+    healed_s = max(it.healed_s for it in direct or faults)
     specs = (vm.spec for vm in facts.datacenter.vms if vm.spec.name == wait.vm)
     of_disks = wait.cause in (WaitCause.NO_STORAGE, WaitCause.POOL_BLOCKED)
     times_out = of_disks and any(0 < it.disk_timeout_s < healed_s - wait.from_s for it in specs)
     return None if healed_s == math.inf or times_out or wait.cause in _UNCERTAIN else healed_s
-
-
-def _is_permanent(fault: InjectedFault) -> bool:
-    is_intermittent = spec_of(fault.kind).mode is FailureMode.DEGRADED_NETWORK
-    return _end_s(fault) == math.inf and not is_intermittent
-
-
-def _end_s(fault: InjectedFault) -> float:
-    destroys_data = spec_of(fault.kind).mode is FailureMode.DATA_LOSS
-    return math.inf if destroys_data else min(fault.to_s, fault.due_s)
 
 
 def _acting_faults(facts: Facts, until_s: float) -> list[InjectedFault]:
