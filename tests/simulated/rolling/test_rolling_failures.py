@@ -3,6 +3,7 @@
 import pytest
 
 from cluster import Datacenter
+from cluster.cli.terminal.alarm_rows import about
 from tests.support.migration.patching import down, ended, host_states, running
 
 #: Instants in all phases of the first three turns, which take about 40 s each.
@@ -155,5 +156,7 @@ def test_a_failure_in_the_last_boot_is_a_warning_that_no_cancelled_roll_clears(b
         dc.hosts["h2"].on()
         begun(dc).cancel()
         assert is_alarmed()
+        (alarm,) = (it for it in dc.alarms.to_dicts() if it["name"] == "host.roll-maintenance")
+        assert about(alarm) == dc.hosts["h1"].cluster
         dc.hosts.roll_maintenance("h2")
         assert not is_alarmed()
