@@ -5,9 +5,32 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
+from prometheus_client.core import GaugeMetricFamily, Metric
+
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
+from cluster.telemetry.metrics.vrm import Series
 from fusion.vms.states import VmHealth
+
+_Figures = dict[tuple[str, ...], int]
+
+_OF_VMS = (
+    (
+        "fusion_vrm_vms_by_health",
+        "VMs by health. All should be running except those that are at-rest",
+        ("cluster", "health"),
+    ),
+    (
+        "fusion_vrm_vm_down",
+        "1 for a VM that should be running but is down, or whose host is not responding",
+        ("cluster", "vm", "vm_name", "reason"),
+    ),
+    (
+        "fusion_vrm_vm_at_rest",
+        "1 for a VM that isn't meant to be running, such as one that an operator stopped",
+        ("cluster", "vm", "vm_name"),
+    ),
+)
 
 
 class DownMetrics:
@@ -17,36 +40,31 @@ class DownMetrics:
         self._core = core
 
     def publish(self) -> None:
-        gauge, of_vm = self._core.published.gauge, ("cluster", "vm", "vm_name")
-        text = "VMs by health. All should be running except those that are at-rest"
-        gauge("fusion_vrm_vms_by_health", text, self._counts, "cluster", "health")
-        text = "1 for a VM that should be running but is down, or whose host is not responding"
-        gauge("fusion_vrm_vm_down", text, self._down, *of_vm, "reason")
-        text = "1 for a VM that isn't meant to be running, such as one that an operator stopped"
-        gauge("fusion_vrm_vm_at_rest", text, self._at_rest, *of_vm)
+        self._core.published.metrics(self._vms, _render)
         text = "1 for a host in maintenance mode that has no VMs, even if it is dead"
+        gauge = self._core.published.gauge
         gauge("fusion_vrm_host_out_of_service", text, self._hosts, "cluster", "host")
 
-    def _judged(self) -> Iterator[tuple[Vm, VmHealth]]:
-        vms = self._core.inventory.vms.values()
-        return zip(vms, self._core.health.of(vms), strict=True)
-
-    def _counts(self) -> dict[tuple[str, str], int]:
-        found = Counter((vm.spec.cluster, health) for vm, health in self._judged())
-        clusters = (cluster.name for cluster in self._core.inventory.datacenter.clusters)
-        return {(name, it.value): found[name, it] for name in clusters for it in VmHealth}
-
-    def _down(self) -> dict[tuple[str, ...], int]:
-        shown = {health for health in VmHealth if health.is_down or health is VmHealth.SILENT}
-        return {
-            (vm.spec.cluster, vm.id, vm.name, _reason(vm, health)): 1
-            for vm, health in self._judged()
-            if health in shown and (vm.failing_over or vm.name not in self._core.health.unwatched)
-        }
-
-    def _at_rest(self) -> dict[tuple[str, ...], int]:
-        at_rest = VmHealth.AT_REST
-        return {(vm.spec.cluster, vm.id, vm.name): 1 for vm, it in self._judged() if it is at_rest}
+    def _vms(self) -> tuple[_Figures, ...]:
+        """Return the figures of ``_OF_VMS``, from one pass over all VMs."""
+        inventory, rule, up = self._core.inventory, self._core.health, VmHealth.UP
+        vms = inventory.vms.values()
+        clusters = (cluster.name for cluster in inventory.datacenter.clusters)
+        counts: _Figures = {(name, it.value): 0 for name in clusters for it in VmHealth}
+        for name, count in Counter(vm.spec.cluster for vm in vms).items():
+            counts[name, up.value] = count
+        down: _Figures = {}
+        at_rest: _Figures = {}
+        for vm, health in [it for it in zip(vms, rule.of(vms), strict=True) if it[1] is not up]:
+            labels = vm.spec.cluster, vm.id, vm.name
+            counts[vm.spec.cluster, up.value] -= 1
+            counts[vm.spec.cluster, health.value] += 1
+            is_missed = vm.failing_over or vm.name not in rule.unwatched
+            if health is VmHealth.AT_REST:
+                at_rest[labels] = 1
+            elif is_missed and health is not VmHealth.STARTING:
+                down[*labels, _reason(vm, health)] = 1
+        return counts, down, at_rest
 
     def _hosts(self) -> dict[tuple[str, ...], int]:
         inventory = self._core.inventory
@@ -54,6 +72,11 @@ class DownMetrics:
             it for it in inventory.present_hosts if it.maintenance and not inventory.vms_on(it)
         )
         return {(host.spec.cluster, host.name): 1 for host in unused}
+
+
+def _render(datacenter: str, figures: tuple[_Figures, ...]) -> Iterator[Metric]:
+    for described, values in zip(_OF_VMS, figures, strict=True):
+        yield from Series(GaugeMetricFamily, *described).render(datacenter, values)
 
 
 def _reason(vm: Vm, health: VmHealth) -> str:
