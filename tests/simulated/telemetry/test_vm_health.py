@@ -109,6 +109,6 @@ def test_a_port_that_the_file_closes_to_users_is_no_outage():
     networks = SWITCHED["networks"] | {"mirrors": [{"name": "tap", "sources": "a2", "to": "a1"}]}
     with Datacenter.simulate(SWITCHED | {"networks": networks}) as dc:
         dc.run(5)
-        assert "mirror-only" in {port.state for port in dc.ports}
+        assert "mirror-only" in {port.state for port in dc.net.ports}
         assert set(healths(dc).values()) == {"up"}
         assert not dc.status().accounts
