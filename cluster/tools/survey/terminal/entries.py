@@ -51,8 +51,8 @@ def entries_of(spots: Sequence[WeakSpot]) -> list[Entry]:
         for key in dict.fromkeys(_key(spot, each) for each in spot.services):
             helped.setdefault(key, []).append(place)
     keys: dict[tuple[int, ...], list[str | int]] = {}
-    for key, places in helped.items():
-        keys.setdefault(tuple(places), []).append(key)
+    for key, helps in helped.items():
+        keys.setdefault(tuple(helps), []).append(key)
     found: list[Entry] = []
     leading = set[int]()
     for places, ours in keys.items():
