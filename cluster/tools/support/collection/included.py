@@ -173,7 +173,7 @@ TEXTS = _words(
     between binding bonding broken by cluster compression cpu_baseline cpu_generation criterion
     currency datacenter datastore destination devices direction directions disk_device disk_error
     durability ended ended_with ends entity entity_name exact exported gateway gpu group guest
-    guest_system here high holder host hosts id ids initial_host initial_standby
+    guest_system health here high holder host hosts id ids initial_host initial_standby
     isolation_response key kind
     last_host levels like low mac meaning members metrics_url mode model name network networks nic
     no_convergence notes object on_guest_fault order outcome over overload paths peer_group

@@ -72,7 +72,10 @@ class Bench:
                     quorums=(),
                     controllers={},
                 ),
-                arrays={"san": Mock(Renew=self._renew)},
+                arrays=Mock(
+                    __getitem__=lambda _, array: Mock(Renew=self._renew),
+                    drops_large=lambda array: False,
+                ),
                 host_group=self,
                 copies=self,
                 connectivity=Mock(isolated={"b": 1}, not_renewing=SilentHosts()),
