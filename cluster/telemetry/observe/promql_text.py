@@ -94,6 +94,22 @@ def selectors(expression: str) -> Iterator[Selector]:
             yield Selector(tuple(matchers))
 
 
+def absence_selectors(expression: str) -> Iterator[Selector]:
+    """Yield the selectors that can lead to a result by selecting nothing."""
+    text = _without_comments(expression)
+    if re.search(r"\bvector\s*\(", _code_of(text)):  # as in ``(a or vector(0)) == 0``
+        yield from selectors(text)
+    starts = [-1]  # for each open parenthesis, where such selectors begin; -1 if nowhere
+    for token in re.finditer(rf"{_STRING}|\babsent\w*\s*\(|\b(?i:unless)\b|[()]", f"{text})"):
+        if token[0] == ")":
+            if starts and (start := starts.pop()) >= 0:
+                yield from selectors(text[start : token.start()])
+        elif token[0].endswith("("):
+            starts.append(-1 if token[0] == "(" else token.end())
+        elif token[0].lower() == "unless" and starts[-1] < 0:
+            starts[-1] = token.end()
+
+
 def is_range(expression: str) -> bool:
     """Return whether the result is a range vector, such as that of ``up[5m] offset 1m``."""
     return bool(re.search(r"\]\s*(offset\s*-?\w+\s*)?$", _code_of(expression)))

@@ -147,7 +147,7 @@ def replay(
         shutil.rmtree(draft, ignore_errors=True)
     own_alerts = {(rule.name, rule.file) for step in own_rules for rule in step if rule.is_alert}
     fired = {(firing.alert, firing.file) for firing in evaluation.first_fired}
-    untested = untested_rules(steps, scraper.served)
+    untested = untested_rules(steps, scraper.served, fired)
     own_alerts -= {(each.rule, each.file) for each in untested}
     result = Replay(
         digest=digest,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
-from cluster.telemetry.observe.promql_text import Selector, selectors
+from cluster.telemetry.observe.promql_text import Selector, absence_selectors, selectors
 from cluster.tools.observe.rule_plan import Step
 from cluster.tools.observe.rules import Labels, Rule
 
@@ -21,9 +21,14 @@ class UntestedRule:
 
 
 def untested_rules(
-    steps: Sequence[Step], served: Collection[tuple[str, str]]
+    steps: Sequence[Step],
+    served: Collection[tuple[str, str]],
+    fired: Collection[tuple[str, str | None]] = (),
 ) -> list[UntestedRule]:
-    """Return the untested rules of ordered ``steps``. Metrics are ``served`` by name and job."""
+    """Return the untested rules of ordered ``steps``. Metrics are ``served`` by name and job.
+
+    An alert that has ``fired``, by name and file, was tested unless a lack of series can fire it.
+    """
     rules = [rule for step in steps for rule in step]
     known: list[Labels] = [{"__name__": name, "job": job} for name, job in served]
     known += ({"__name__": it["__name__"]} for rule in rules for it in rule.written_series)
@@ -31,12 +36,16 @@ def untested_rules(
     found = []
     for rule in (each for each in rules if each.file):
         read = list(selectors(rule.expression))
+        has_fired = (rule.name, rule.file) in fired
+        if has_fired and any(_reads(each, known) for each in read):
+            read = list(absence_selectors(rule.expression))
         missing = [*dict.fromkeys(_missing(read, known))]
         needed = (it.name for it in untested if any(_reads(its, it.written_series) for its in read))
         if rule.obstacle:
             reason = f"it was skipped because {rule.obstacle}"
         elif missing:
             reason = f"this datacenter doesn't serve {', '.join(missing)}"
+            reason += ", which may be the only reason that it fired" if has_fired else ""
         elif other := next(needed, ""):
             reason = f"it depends on {other}, which couldn't be tested either"
         else:

@@ -103,6 +103,23 @@ def test_metrics_that_are_not_served_are_named(expression, missing):
     assert [each.missing_metrics for each in found] == [missing] * bool(missing)
 
 
+@pytest.mark.parametrize(
+    ("expression", "is_tested"),
+    [
+        ("up == 1 or pve_up == 0", True),
+        ('absent(up{a=")"}) or (up unless up) or pve_up', True),
+        ("absent(node_x)", False),
+        ("up > 1 or absent_over_time(sum(node_x)[1m:])", False),
+        ("up unless on (a) node_x", False),
+        ("up and on () (node_x or vector(0)) == 0", False),
+    ],
+)
+def test_an_alert_that_fired_was_tested_unless_an_absence_can_fire_it(expression, is_tested):
+    steps = steps_of({"alert": "A", "expr": expression})
+    found = untested_rules(steps, {("up", "fusion-lab")}, {("A", steps[0][0].file)})
+    assert [each.missing_metrics for each in found] == ([] if is_tested else [["node_x"]])
+
+
 def test_a_rule_is_untested_if_one_that_it_reads_is():
     sources = {"a": "pve_up", "b": "up @ end()", "c": "up"}
     rules = [{"record": name, "expr": text} for name, text in sources.items()]
