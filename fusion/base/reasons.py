@@ -48,6 +48,14 @@ class LackOfRoom(Blocked):
     """Reason that hosts, the failover reserve or a datastore have too little capacity."""
 
     kind = ObstacleKind.ROOM
+    short_bytes = 0  # if a whole datastore is too small
+
+
+def short_by(short_bytes: int, brief: str, remedy: str, opening: str = "") -> LackOfRoom:
+    """Return the reason that a whole datastore is too small."""
+    reason = LackOfRoom(f"{opening}{brief}; {remedy}")
+    reason.short_bytes, reason.brief, reason.remedy = short_bytes, brief, remedy
+    return reason
 
 
 def blocked_by(kind: ObstacleKind, text: str) -> Blocked:

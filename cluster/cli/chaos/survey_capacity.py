@@ -17,6 +17,7 @@ from cluster.studies.resource_names import format_filling, resource_name
 from cluster.tools.survey.designs.capacity import Capacity, Redundancy, Shortage, Usage
 from cluster.tools.survey.designs.redundancy import host_groups, slowest
 from cluster.tools.survey.findings.worst_cases import FailureKind
+from fusion.base.reasons import LackOfRoom
 from fusion.spec import Datacenter
 from fusion.storage.local_volumes import entry_of
 from fusion.studies.capacity.pools import pools_of
@@ -95,9 +96,11 @@ def _usable_bytes(datacenter: Datacenter) -> int | None:
 def _shortage(design: Design, found: Overview) -> Shortage | None:
     if not design.homeless:
         # The sentence on a whole datastore says more than those on single volumes.
-        why = min(design.shortfalls, key=lambda each: "short by" not in each, default="")
-        how_much = why.partition(";")[0].removeprefix("the VMs don't fit: ")
-        return Shortage(0, 0, how_much) if why else None
+        whole = (
+            it.brief for it in design.shortfalls if isinstance(it, LackOfRoom) and it.short_bytes
+        )
+        why = next(whole, "") or next(iter(design.shortfalls), "").partition(";")[0]
+        return Shortage(0, 0, why) if why else None
     names = {vm for reason in design.homeless for vm in reason.vms}
     vms = [vm.spec for vm in design.datacenter.vms if vm.spec.name in names]
     how_much = design.homeless[0].why

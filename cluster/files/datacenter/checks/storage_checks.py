@@ -20,7 +20,7 @@ from cluster.files.datacenter.schema.examples import EXAMPLES
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
 from fusion import spec
-from fusion.base.reasons import LackOfRoom
+from fusion.base.reasons import short_by
 from fusion.policy.availability.failover_times import (
     LEAST_RENEWALS,
     timeout_s,
@@ -161,11 +161,12 @@ def _check_thick(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> None
         if size_bytes > capacity[name]:
             mistakes.add(
                 "vms",
-                LackOfRoom(
+                short_by(
+                    size_bytes - capacity[name],
                     f"thick volumes need {format_size(size_bytes)} on {name}, which holds only "
                     f"{format_size(capacity[name])} (short by "
-                    f"{format_size(size_bytes - capacity[name])}); "
-                    "make some of them thin, or enlarge the datastore"
+                    f"{format_size(size_bytes - capacity[name])})",
+                    "make some of them thin, or enlarge the datastore",
                 ),
             )
 

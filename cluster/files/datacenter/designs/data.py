@@ -18,7 +18,7 @@ from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.pool_schema import Local, Pool
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.storage_schema import Datastore
-from fusion.base.reasons import LackOfRoom
+from fusion.base.reasons import short_by
 from fusion.settings.platforms import defaults_of
 from fusion.spec import Datacenter, VolumeSpec
 from fusion.storage.local_volumes import entry_of
@@ -122,20 +122,20 @@ def check_local_room(
         room_bytes = sum(each.capacity for _, each in own)
         if needed_bytes > room_bytes:
             row = local.index(own[0][1])
-            sentence = too_little_room(f"{name} across all its hosts", needed_bytes, room_bytes)
-            if own[0][1].replication:
-                sentence += (
-                    "; to hold all the replicas as well, each host needs "
-                    f"{format_size(needed_bytes)}"
-                )
-            mistakes.add(f"storage.local[{row}]", LackOfRoom(sentence))
+            more = "; to hold all the replicas as well, each host needs "
+            more = more + format_size(needed_bytes) if own[0][1].replication else ""
+            why = too_little_room(f"{name} across all its hosts", needed_bytes, room_bytes, more)
+            mistakes.add(f"storage.local[{row}]", why)
 
 
-def too_little_room(datastore: str, needed_bytes: int, room_bytes: int) -> str:
+def too_little_room(datastore: str, needed_bytes: int, room_bytes: int, more: str = "") -> str:
     needed, room = distinct_sizes(needed_bytes, room_bytes)
-    return LackOfRoom(
-        f"the VMs don't fit: {datastore} is short by {format_size(needed_bytes - room_bytes)}, "
-        f"because they need {needed} and it holds {room}; add disks or hosts"
+    return short_by(
+        needed_bytes - room_bytes,
+        f"{datastore} is short by {format_size(needed_bytes - room_bytes)}, "
+        f"because they need {needed} and it holds {room}",
+        f"add disks or hosts{more}",
+        opening="the VMs don't fit: ",
     )
 
 
