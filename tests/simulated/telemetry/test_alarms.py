@@ -274,5 +274,6 @@ def test_a_skip_does_not_delay_the_return_and_a_failed_request_stays_cleared() -
         cleared_s = max(alarm.cleared_s for alarm in dc.alarms.clear(all=True))
         dc.run("1h", skip_quiet=True)
         assert {alarm.name for alarm in dc.alarms} == before - {"vm.start"}
+        assert not [alarm for alarm in dc.alarms if "hasn't responded for" in alarm.message]
         assert all(0 < alarm.raised_s - cleared_s <= 15 for alarm in dc.alarms)
         assert [it.kind for it in dc.events].count("vm.create") == 2

@@ -99,8 +99,10 @@ class AlarmLog:
         """Raise the alarms again that operators have cleared, and whose cause hasn't ended."""
         for old in [*self.returning.values()]:
             about = AlarmObject(old.object, old.cluster, old.host, old.vm_id, old.vm)
+            # The old message may have durations and other values that are outdated by now.
+            message = f"the cause of alarm {old.serial} persists: {ALARMS[old.name].meaning}"
             with self._store.transaction():
-                self.raise_alarm(ALARMS[old.name], about, old.message, level=old.level)
+                self.raise_alarm(ALARMS[old.name], about, message, level=old.level)
 
     def totals(self) -> dict[tuple[str], int]:
         """Return the number of active alarms by level."""
