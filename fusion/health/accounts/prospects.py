@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Collection
 from dataclasses import replace
 
 from fusion.availability.guest_record.entries import DownCause
@@ -17,21 +18,25 @@ from fusion.storage.pairs import PAIR_LEASE
 _UNCERTAIN = (WaitCause.SITE_DOWN, WaitCause.BOOT_NEEDS)
 #: Causes that the guest record shows before the VRM has decided what to do about them.
 _SEEN_EARLY = (WaitCause.HOST_DOWN, WaitCause.NO_STORAGE)
+#: Waits at whose end a guest on a silent host is given up.
+_OF_LOST_HOST = (WaitCause.DETECTION, WaitCause.FENCING, WaitCause.STANDBY_TAKEOVER)
 _BY_ITSELF = (Ending.TIMER, Ending.UNKNOWN)
 
 
-def with_array_takeover(wait: Wait, facts: Facts) -> Wait:
+def with_array_takeover(wait: Wait, arrays: Collection[str], facts: Facts) -> Wait:
     """Return an open wait for an array as one for its takeover, if only one node has failed.
 
+    Unless the wait is for one array, it may be for any of the ``arrays`` of its VM.
     The VRM learns of a takeover only afterwards. One that is overdue isn't expected any more.
     """
     if wait.cause is not WaitCause.NO_STORAGE or wait.detail or not wait.is_open:
         return wait
     faults = _acting_faults(facts, until_s=facts.now_s)
-    for array in facts.datacenter.arrays:
+    named = [it for it in facts.datacenter.arrays if it.name == wait.subject]
+    for array in named or [it for it in facts.datacenter.arrays if it.name in arrays]:
         own = [it for it in faults if {array.name, *array.nodes, WITNESS} & {*it.targets}]
         failed = {target for fault in own for target in fault.targets}
-        if array.standby and array.name in wait.subject.split(" or "):
+        if array.standby:
             takeover_s = max(array.takeover_s, PAIR_LEASE * facts.datacenter.heartbeat_interval_s)
             due_s = max([wait.from_s, *(fault.from_s for fault in own)]) + takeover_s
             has_lost_one = len(failed) == 1 and failed <= {*array.nodes}
@@ -43,11 +48,29 @@ def with_array_takeover(wait: Wait, facts: Facts) -> Wait:
 
 def with_prospects(account: OutageAccount, facts: Facts) -> OutageAccount:
     """Return ``account`` with what is known about the ends of its waits without a timer."""
+    if account.awaited and (hang := _short_hang(account.awaited[0], facts)):
+        others = (it for it in account.awaited if it.vm != hang.vm or it.cause not in _OF_LOST_HOST)
+        account = replace(account, awaited=(hang, *others))
     ends_s = [_cause_ends_s(it, facts) for it in account.awaited if it.returns_s == math.inf]
     if not ends_s or math.inf in ends_s:
         return account
     known_s = [at_s for at_s in ends_s if at_s is not None]
     return replace(account, healed_s=None if None in ends_s else max(known_s))
+
+
+def _short_hang(wait: Wait, facts: Facts) -> Wait | None:
+    """Return the hang of a VM's host, if that ends before ``wait`` or a watchdog ends the guest."""
+    outages = (facts.guests or {}).get(wait.vm, ())
+    step = next((it.steps[-1] for it in outages if it.is_open), None)
+    if wait.cause not in _OF_LOST_HOST or step is None or step.cause is not DownCause.HOST_HANG:
+        return None
+    clusters = {it.cluster for it in facts.datacenter.hosts if it.name == step.host}
+    quorums = (it.quorum for it in facts.datacenter.clusters if it.name in clusters)
+    lost_s = min([wait.due_s, *(step.from_s + it.watchdog_s for it in quorums if it)])
+    ends_s = [it.healed_s for it in _acting_faults(facts, facts.now_s) if step.host in it.targets]
+    if max(ends_s, default=math.inf) < lost_s:
+        return Wait(wait.vm, WaitCause.HOST_DOWN, step.host, step.from_s, detail="hung")
+    return None
 
 
 def _cause_ends_s(wait: Wait, facts: Facts) -> float | None:

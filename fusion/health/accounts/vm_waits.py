@@ -104,8 +104,11 @@ class VmWaits:
         decided += self._unnoticed_losses(decided, of_guest)
         decided = self._in_effect(silence, _with_exact_boots(decided, of_guest), outages)
         decided += self._ended_in_place(decided, of_guest, outages)
-        decided = [with_array_takeover(it, facts) for it in self._with_cuts(decided, outages)]
-        of_guest = [with_array_takeover(it, facts) for it in self._with_cuts(of_guest, outages)]
+        arrays = spec.arrays if (spec := self._specs.get(silence.vm)) else ()
+        decided, of_guest = (
+            [with_array_takeover(it, arrays, facts) for it in self._with_cuts(waits, outages)]
+            for waits in (decided, of_guest)
+        )
         of_network = list(self._of_network(silence, outages))
         # The fault behind failed uplinks says more than the VRM does.
         of_network = of_network or [it for it in recorded if it.cuts_off and not it.is_of_port]
@@ -118,11 +121,10 @@ class VmWaits:
         )
         if facts.guests is not None and silence.vm in self._lasting and not outages:
             unexplained = replace(unexplained, detail="its guest was running")
-        if facts.faults and (spec := self._specs.get(silence.vm)):
+        if facts.faults:
             # Clients miss an array before its host does.
-            arrays = " or ".join(spec.arrays)
-            suspected = Wait(silence.vm, WaitCause.NO_STORAGE, arrays, *silence[1:])
-            if (takeover := with_array_takeover(suspected, facts)).has_timer:
+            suspected = Wait(silence.vm, WaitCause.NO_STORAGE, "", *silence[1:])
+            if (takeover := with_array_takeover(suspected, arrays, facts)).has_timer:
                 unexplained = takeover
         sources = (
             decided,

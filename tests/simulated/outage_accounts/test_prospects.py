@@ -96,3 +96,25 @@ def test_an_experiment_counts_no_downtime_before_the_fault(tmp_path):
     (account,), (downtime,) = run.accounts, run.downtimes
     assert account.phases[0].from_s == pytest.approx(run.faults[0].began_s, abs=0.1)
     assert downtime.total_s(run.lasted_s) == pytest.approx(account.lost_s, abs=0.01)
+
+
+@pytest.mark.parametrize(
+    ("platform", "hang_s", "cause"),
+    [
+        ("fusioncompute", 30, "host-down"),
+        ("fusioncompute", 200, "fencing"),
+        ("proxmox", 40, "host-down"),
+        ("proxmox", 90, "fencing"),  # the watchdog comes first
+        ("vsphere", 12, "host-down"),
+    ],
+)
+def test_a_hang_that_ends_in_time_needs_no_restart(platform, hang_s, cause):
+    with Datacenter.simulate(SHOP | {"platform": platform}, seed=1) as dc:
+        dc.run(5)
+        dc.fault("host_hang", "h1", duration=hang_s)
+        dc.run(8)
+        assert [[wait.cause for wait in it.awaited] for it in dc.status().accounts] == [[cause]] * 2
+        dc.run(min(hang_s, 90) - 5)
+        assert (dc.services["shop"].account().phases[0].cause == "host-down") == (
+            cause != "fencing"
+        )

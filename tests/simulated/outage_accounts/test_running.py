@@ -22,7 +22,7 @@ FAILOVERS = {
     "reboot of all": (SLOW_HOSTS, ("reboot", "h*", {}), 6),
     "hung guest": (db_with(on_guest_fault="failover"), ("guest_hang", "db", {}), 2),
     "standby slower than the lease": (SLOW_STANDBY, ("host_hang", "h1", {}), 4),
-    "standby faster than the lease": (PROXMOX | SLOW_STANDBY, CRASH, 1),
+    "standby faster than the lease": (PROXMOX | SLOW_STANDBY, CRASH, 2),
     "slow accrual detector": (
         {
             "heartbeat": {"detector": "phi", "phi": 100, "interval": "3s"},
