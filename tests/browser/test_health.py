@@ -69,8 +69,10 @@ def test_the_map_mentions_outages_between_two_of_them(page: Page, tmp_path: Path
         dc.run(19)
         dc.write_run(tmp_path / "run")
         between_s = dc.now - 1.0
+        lost_s = dc.services["shop"].lost_s
+    assert lost_s == pytest.approx(8.0, abs=1.0)  # it is measured once a second
     opened(page, tmp_path / "run", f"map?at={between_s:.1f}", tmp_path)
-    page.shows("shop had 2 outages in the last 10 min: 8.0 s of downtime, last down", "aside")
+    page.shows(f"shop had 2 outages in the last 10 min: {lost_s:.1f} s of downtime, last", "aside")
     page.shows("No outage at the moment", "aside")
     page.show(f"map?at={before_s:.1f}")
     page.lacks("shop had", "aside")
@@ -132,7 +134,7 @@ def test_nothing_looks_healthy_without_evidence(page: Page, tmp_path: Path) -> N
             dc.fault("host_crash", "h1")
             dc.run("10s")
             blind_s = dc.now - 1
-        dc.run("50s")
+        dc.run("80s")  # for the platform's lease of 60 s, and the slow boot
         dc.write_run(tmp_path / "run")
     opened(page, tmp_path / "run", f"map?at={hung_s:.0f}&vm=vm-2", tmp_path)
     page.shows("VMs 3/4 1 unreachable", "header")

@@ -109,7 +109,7 @@ def test_a_vm_without_room_is_created_and_alarms_return(page: Page) -> None:
         page.click("Clear")
         operator.passes(1)
         page.lacks("h1 is dead", ".alarms")
-        page.shows("h1 was dead critical · host h1 was dead", "table.past")
+        page.shows("h1 was dead critical · raised with “host h1 is dead", "table.past")
         operator.passes(15)
         page.shows("h1 is dead", ".alarms")
         page.leave()

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from cluster.files.datacenter import load
+from cluster.telemetry.state_history.health.tables import error_budgets
 from fusion.availability.services.error_budget import error_budget, format_budget
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import Datacenter
@@ -98,14 +99,17 @@ def test_error_budgets_are_those_of_the_other_views(page: Page, tmp_path: Path) 
     cases = [*product((0.9, 0.99999), (0.2, 21.0, 9e4), (0, 3), (1e5, 2_592_000, 4e6))]
     script = """
         const [cases, done] = arguments;
-        import("./health.js").then((health) => done(cases.map(([objective, lost, unmeasured, at]) =>
-          health.againstObjective(
-            { about: { service_specs: [{ name: "a", objective, has_objective: true }] } },
-            "a", { lost, unmeasured }, at))), (error) => done([`${error}`]));
+        import("./health.js").then((health) => done(cases.map(([lost, unmeasured, about]) =>
+          health.againstObjective({ about }, "a", { lost, unmeasured }))),
+          (error) => done([`${error}`]));
     """
+    given = []
+    for objective, lost_s, unmeasured_s, at_s in cases:
+        about = {"service_specs": [{"name": "a", "objective": objective, "has_objective": True}]}
+        given.append((lost_s, unmeasured_s, about | {"error_budgets": error_budgets(about, at_s)}))
     with launched(with_services(tmp_path, 2), for_s=5) as live:
         page.open(live.url)
-        texts = page.driver.execute_async_script(script, cases)
+        texts = page.driver.execute_async_script(script, given)
         page.leave()
     for (objective, lost_s, unmeasured_s, at_s), text in zip(cases, texts, strict=True):
         budget = error_budget(objective, lost_s, at_s)

@@ -19,7 +19,7 @@ from cluster.roles.vrm.inventory.migration_log import Migration
 from cluster.roles.vrm.inventory.records import Host, Vm, name_of
 from cluster.roles.vrm.inventory.takeover_log import Takeover
 from cluster.roles.vrm.tasks.events import Event, Severity
-from cluster.roles.vrm.tasks.tasks import Task, Tasks, TaskStatus
+from cluster.roles.vrm.tasks.tasks import UNSTARTED, Task, Tasks, TaskStatus
 from cluster.rpc.clusters import cluster_to_message
 from cluster.rpc.enumerations import HOST_STATES, VM_STATES
 from cluster.rpc.v1 import common_pb2, registry_pb2, storage_pb2, vrm_pb2
@@ -262,6 +262,7 @@ def task_answer(task: Task) -> vrm_pb2.Task:
         cancellable=task.cancellable,
         entity_name=task.entity_name,
         migration=task.migration,
+        unstarted=task.mode == UNSTARTED,
     )
 
 

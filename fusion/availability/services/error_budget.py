@@ -1,8 +1,4 @@
-"""Error budgets: the downtime that an objective allows, and the share of it that is used.
-
-The console moves through time in the browser, so ``page/health.js`` repeats these rules. A test
-compares the two.
-"""
+"""Error budgets: the downtime that an objective allows, and the share of it that is used."""
 
 from __future__ import annotations
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from cluster.roles.vrm.tasks.events import Events, HasSubject, Severity
-from cluster.roles.vrm.tasks.tasks import Task, Tasks
+from cluster.roles.vrm.tasks.tasks import UNSTARTED, Task, Tasks
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +28,8 @@ class Outcomes:
     def fail(
         self, task: Task, reason: str, about: HasSubject | None = None, kind: str = ""
     ) -> None:
+        if (task.kind, kind) == ("vm.create", "vm.start"):
+            task.mode = UNSTARTED
         self.tasks.fail(task, reason)
         self.events.emit_about(about, Severity.ERROR, kind or task.kind, reason, task=task)
 

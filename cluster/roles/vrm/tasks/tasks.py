@@ -43,6 +43,8 @@ ORDERS = (
 
 #: Mode of a task that the operator has cancelled, and that has not ended yet.
 CANCELLING = "called-off"
+#: Mode of a task that has created its VM, and failed to start it. No host has such a name.
+UNSTARTED = "not started"
 
 
 class TaskStatus(StrEnum):

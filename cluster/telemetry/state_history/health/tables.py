@@ -20,6 +20,7 @@ from cluster.telemetry.state_history.health.running_totals import running_totals
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
 from cluster.telemetry.state_history.source import Counts, Row, Source, launch_end_s, written
+from fusion.availability.services.error_budget import error_budget, name_budget
 
 #: Tables, logs and facts on which health depends.
 _INPUTS = frozenset(
@@ -52,6 +53,8 @@ class HealthTables:
             self._signature = signature(last)
             self._due_s = next_change_s(self._conditions, last[0])
         self._note_launch([last], patch)
+        if (budgets := error_budgets(source.about, last[0])) != source.facts.get("error_budgets"):
+            patch.facts["error_budgets"] = budgets
         return patch
 
     def add(self, source: Source, counts: Sequence[Counts], patch: Patch) -> None:
@@ -84,6 +87,15 @@ class HealthTables:
         self._rows[table] = rows
 
 
+def error_budgets(about: Mapping[str, Any], elapsed_s: float) -> dict[str, tuple[float, str]]:
+    """Return the error budget of each service, and the name of that budget."""
+    specs = about.get("service_specs", ())
+    return {
+        name: (it["error_budget_s"], name_budget(it["error_budget_period_s"]))
+        for name, it in ((s["name"], error_budget(s["objective"], 0.0, elapsed_s)) for s in specs)
+    }
+
+
 def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
     """Return the document of a whole run with the tables of health."""
     source = Source.of(document)
@@ -91,4 +103,7 @@ def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
     HealthTables().add(source, source.counts, patch)
     tables, facts = document["tables"] | patch.tables, patch.facts | document["facts"]
     facts["totals"] = running_totals(source)
+    facts["error_budgets"] = error_budgets(
+        source.about, source.counts[-1][0] if source.counts else 0
+    )
     return {**document, "tables": tables, "facts": facts}

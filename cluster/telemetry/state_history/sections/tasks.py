@@ -40,4 +40,5 @@ def task_row(task: pb.Task) -> dict[str, Any]:
         "percent": task.progress_percent,
         "reason": task.reason,
         "cancellable": task.cancellable,
+        "unstarted": task.unstarted,
     }

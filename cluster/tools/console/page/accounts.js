@@ -43,7 +43,7 @@ export function downAt({ about }, time) {
   const open = /** @type {Account[]} */ (about.accounts ?? []).filter((account) => isOpen(account, time)).sort(byUrgency(time));
   return [...Map.groupBy(open, (account) => {
     const estimate = estimateOn(account, time), wait = estimate?.waits[0];
-    return wait ? `${wait.cause} ${wait.subject === wait.vm ? "" : wait.subject} ${estimate.end}` : phaseOn(account, time).cause;
+    return wait ? `${wait.cause} ${wait.subject === wait.vm ? "" : wait.subject} ${estimate.end && estimate.end + estimate.due}` : phaseOn(account, time).cause;
   }).values()];
 }
 

@@ -14,7 +14,7 @@ import { isOver, knownAt } from "./past.js";
 const UNKNOWN = { began: 0, ended: null, level: "unknown", summary: "Health is not yet known", problems: [], recent_outages: [], unanswered: 0, lost_site: "" };
 
 /** @param {Run} run @param {number} time @returns {Health} */
-export const healthAt = ({ about }, time) => knownAt(about.health, time) ?? UNKNOWN;
+export const healthAt = (run, time) => run.jumpAt(time) ? { ...UNKNOWN, summary: "Health is unknown" } : knownAt(run.about.health, time) ?? UNKNOWN;
 
 /** Hosts of the alarms of a name that are active at an instant. @param {Run} run @param {string} alarm @param {number} time @returns {string[]} */
 export const alarmed = ({ about }, alarm, time) => /** @type {any[]} */ (about.alarms ?? [])
@@ -40,21 +40,21 @@ export function totalsOf(run) {
   };
 }
 
-const DAY = 86400, HUNDREDTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+const HUNDREDTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
 
 /**
- * Lost time, and the share of the error budget that it has used, by the rules of `fusion/availability/services/error_budget.py`.
- * @param {Run} run @param {string} name @param {Totals} totals @param {number} time
+ * Lost time, and the share of the error budget that it has used.
+ * @param {Run} run @param {string} name @param {Totals} totals
  */
-export function againstObjective({ about }, name, { lost, unmeasured }, time) {
+export function againstObjective({ about }, name, { lost, unmeasured }) {
   const { objective, has_objective } = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name) ?? {},
     unknown = `${exact(unmeasured)} not measured`;
   if (unmeasured && !lost) return unknown;
   if (objective == null) return `${exact(lost)} lost`;
   const remark = unmeasured ? `, ${unknown}` : "";
   if (!has_objective) return `${exact(lost)} of downtime${remark}`;
-  const period = Math.max(30 * DAY, time), used = lost / ((1 - objective) * period),
+  const [budget, title] = about.error_budgets[name], used = lost / budget,
     tiny = unmeasured ? "more than 0" : lost ? "< 0.01" : "0",
     share = used < .00005 ? tiny : `${unmeasured ? "at least " : ""}${HUNDREDTHS.format(100 * used)}`;
-  return `${exact(lost)} of downtime (${share}\u00a0% of its ${Math.round(period / DAY)}-day error budget)${remark}`;
+  return `${exact(lost)} of downtime (${share}\u00a0% of its ${title})${remark}`;
 }

@@ -65,7 +65,7 @@ function drawNow() {
   drawing = 0;
   if (!run?.frames.length) return void ((source.trouble || source.problem) && showProblem(source.trouble?.reason || source.problem));
   if (run.live && state.at != null && state.at > run.last) state.at = null; // a link from before a new start
-  const time = Math.max(run.first, Math.min(state.at ?? run.last, run.last));
+  const time = run.live && state.at == null ? run.present : Math.max(run.first, Math.min(state.at ?? run.last, run.last));
   // The present is there at once. Without a connection, the note says so.
   for (const each of [run, other]) each?.reach(time).then((came) => came && draw(), () => {});
   learnNames(other ? [run, other] : [run]);

@@ -16,7 +16,7 @@ export const ROLL = "host.roll-maintenance";
 /**
  * @typedef {{ do: string, [key: string]: any }} Wanted
  * @typedef {{ id: string, kind: string, status: string, percent: number, reason: string, cancellable: boolean,
- *   about?: string, started?: number, ended?: number | null }} Task
+ *   unstarted?: boolean, about?: string, started?: number, ended?: number | null }} Task
  * @typedef {{ key: number, title: string, content: string, wanted: Wanted, state: "sent" | "waits" | "goes" | "done" | "warns" | "failed",
  *   text: string, detail?: string, tasks: Task[], ended: number, away: boolean }} Order
  */
@@ -91,11 +91,6 @@ export async function order(wanted, title) {
 /** @param {Order} one */
 const isUnanswered = ({ state }) => state === "sent" || state === "waits";
 
-/** Whether a failed task has created its VM, so that only the start failed. @param {Task} task @param {Page} page */
-export const isUnstarted = ({ kind, status, about, started = Infinity, ended }, { run }) =>
-  kind === "vm.create" && status === "failed" && Boolean(run.about.events?.some((/** @type {any[]} */ [at, severity, of, who]) =>
-    of === kind && severity === "info" && who === about && started <= at && at <= (ended ?? Infinity)));
-
 /** @param {Order} one */
 async function send(one) {
   orders = [...orders.filter((other) => other !== one), one];
@@ -164,7 +159,7 @@ function follow(one, page) {
   one.ended = Date.now();
   if (!failed.length && isCancelled) return void Object.assign(one, { state: "done", text: one.wanted.do === "task.cancel" ? "" : "Cancelled" });
   if (!failed.length && one.wanted.do === "task.cancel") return void Object.assign(one, { state: "warns", text: "The task had already finished." });
-  if (isUnstarted(one.tasks[0], page)) return void Object.assign(one, { state: "warns", text: `Created, not started. ${sentence(failed[0].reason)}` });
+  if (one.tasks[0].unstarted) return void Object.assign(one, { state: "warns", text: `Created, not started. ${sentence(failed[0].reason)}` });
   const warnings = one.tasks.filter(({ status, reason }) => status === "succeeded" && reason).map(({ reason }) => reason).join("; ");
   one.state = failed.length ? "failed" : warnings || one.detail ? "warns" : "done";
   one.text = failed.length ? failed.map(({ reason, status }) => sentence(withoutOptions(reason || status))).join(" ") : warnings ? `Done, with a warning: ${warnings}` : one.detail ?? "";

@@ -6,7 +6,7 @@
  *   host: string, vm: string, object: string, acknowledged_by: string, raised: number, cleared: number | null,
  *   acknowledged: number | null }} Alarm
  * @typedef {{ id: string, kind: string, about: string, status: string, percent: number, reason: string, cancellable: boolean,
- *   started: number, ended: number | null }} Task
+ *   unstarted?: boolean, started: number, ended: number | null }} Task
  *
  * `silent` are VMs without answers, each with its host. `cut_off` are members of a majority that reach too few others.
  * @typedef {{ began: number, ended: number | null, name: string, state: string, since: number, reason: string,

@@ -31,13 +31,14 @@ const NONE = new Array(20).fill(0);
 const stopped = (row) => affectedVms(row, 1);
 
 /** For each pixel the second in which most VMs stood still: short outages stay visible in long runs. @param {Run} run @param {number} width */
-function worst({ counts, first, last }, width) {
+function worst(run, width) {
+  const { counts, first, last } = run;
   /** @type {(number[] | null)[]} */
   const found = new Array(Math.ceil(width)).fill(null), scale = (width - LEFT - RIGHT) / (last - first || 1);
   for (let i = 0; i < counts.length; i++) {
     const row = counts[i], all = stopped(row);
     if (!all) continue;
-    const from = Math.round(LEFT + (row[0] - first) * scale), until = LEFT + ((counts[i + 1] ?? row)[0] - first) * scale;
+    const from = Math.round(LEFT + (row[0] - first) * scale), until = LEFT + ((run.jumpsAfter(i) ? row : counts[i + 1] ?? row)[0] - first) * scale;
     for (let at = from; at < Math.max(from + 1, Math.round(until)); at++)
       if (stopped(found[at] ?? NONE) < all) found[at] = row;
   }
@@ -169,7 +170,7 @@ function drawBranch(c, palette, at, bottom) {
 }
 
 /**
- * Seconds of which nothing is known, since the VRM did not answer.
+ * Seconds of which nothing is known, since the VRM did not answer or time has jumped.
  * @param {CanvasRenderingContext2D} c
  * @param {Palette} palette
  * @param {Run} run
@@ -182,7 +183,7 @@ function drawGaps(c, palette, run, width, top, bottom) {
   /** @type {[from: number, to: number][]} */
   const gaps = [];
   for (let i = 0; i < counts.length; i++)
-    if (counts[i][counts[i].length - 1]) {
+    if (counts[i][counts[i].length - 1] || run.jumpsAfter(i)) {
       const [time] = counts[i], to = counts[i + 1]?.[0] ?? time, before = gaps.at(-1);
       if (before?.[1] === time) before[1] = to;
       else gaps.push([time, to]);

@@ -39,7 +39,7 @@ export function RecoveryEstimate(account, time) {
   }
   const { now, due, end, then } = estimate, left = due != null && span(due - time);
   return [now.map((text) => h("p", h("b", "Now: "), text, left && !end && `, about ${left} left`)),
-    end && h("p", h("b", "End: "), end, left && `, in about ${left}`), then && h("p", h("b", "Then: "), then)];
+    then && h("p", h("b", "Then: "), then), end && h("p", h("b", "End: "), end, left && `, in about ${left}`)];
 }
 
 /** Time until an expected end, in the form of the server's words beside it. @param {number} s */

@@ -46,7 +46,7 @@ export function Services(page) {
         reason && h("small", `${state === "degraded" ? "wants" : "needs"} ${groupInWords(reason)}${silent.length ? `; no response from ${sentence(silent)}` : ""}`),
         cutOff.length > 0 && h("small", explainLinks(withPresentHosts(page, cutOff.map((member) => [member, ""])), state)),
         leaders.some(([, leader]) => !cutOff.includes(leader)) && state !== "unknown" && h("small", `${leaders.length === 1 ? "leader" : "leaders"}: ${leaders.map(([, leader]) => leader).join(", ")}`),
-        hasTotals(name) && h("small", againstObjective(run, name, totals(name, time), time)));
+        hasTotals(name) && h("small", againstObjective(run, name, totals(name, time))));
     })),
     (rest > 0 || whole) && h("button.button", { onclick: () => go({ services: whole ? null : "all" }) }, whole ? "Show fewer" : `Show all ${number(all.length)}`));
 }

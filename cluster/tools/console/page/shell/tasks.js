@@ -6,7 +6,7 @@
 import { clock, number, percent, plural, seconds } from "../format.js";
 import { shareAt } from "../migrations.js";
 import { short } from "../names.js";
-import { isUnstarted, may, order, ROLL } from "../orders.js";
+import { may, order, ROLL } from "../orders.js";
 import { isOver } from "../past.js";
 import { h } from "../ui.js";
 
@@ -44,7 +44,7 @@ const showsLatest = ({ run, state }) => run.live && state.at == null;
 
 /** @param {Task} task @param {Page} page */
 function statusOf(task, page) {
-  if (isOver(task.ended, page.time) || (showsLatest(page) && task.ended == null)) return isUnstarted(task, page) ? "unstarted" : task.status;
+  if (isOver(task.ended, page.time) || (showsLatest(page) && task.ended == null)) return task.unstarted ? "unstarted" : task.status;
   return "running";
 }
 

@@ -33,7 +33,7 @@ const Figure = (name, up, all, trouble = false, more = "") =>
   h("span.figure", name, h("b", `${up == null ? "?" : number(up)}/${number(all)}`), trouble && h("em", { title: trouble }, trouble), more && h("small", more));
 
 /** Without the VRM, hosts may have died since the last sample. The state of a site without power is known. @param {Page} page */
-const isUnknown = ({ run, frame, time }) => frame.gap && !healthAt(run, time).lost_site;
+const isUnknown = ({ run, frame, time }) => Boolean(run.jumpAt(time)) || (frame.gap && !healthAt(run, time).lost_site);
 
 /** @param {Page} page */
 function Hosts(page) {
