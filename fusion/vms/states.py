@@ -53,6 +53,7 @@ class VmHealth(StrEnum):
     GUEST_FAULT = "guest-fault"
     NO_STORAGE = "no-storage"
     UNREACHABLE = "unreachable"  # its port or its host's uplinks keep users out
+    DOWN = "down"  # only clients or hosts have seen that, so the VRM itself never says it
 
     @property
     def is_down(self) -> bool:

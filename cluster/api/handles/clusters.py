@@ -7,6 +7,7 @@ from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.hosts import Host
 from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.operations.clusters import cluster_details, cluster_row, cluster_with_hosts
+from cluster.api.operations.down_vms import checked_clusters
 from cluster.api.operations.hosts import host_row
 from cluster.api.operations.rows import Row
 
@@ -57,8 +58,9 @@ class ClusterFields(Fields):
     vms: int
     vms_running: int
     vms_unknown: int
-    #: VMs whose ``health`` is ``up``, and those that should be running but are down.
+    #: VMs whose ``health`` is ``up``.
     vms_up: int
+    #: VMs that should be running but are down.
     vms_down: int
     cpu_capacity_mhz: float
     cpu_used_mhz: float
@@ -105,7 +107,8 @@ class Cluster(ClusterFields, Handle):
     """A cluster of hosts."""
 
     async def _read(self, connection: Connection) -> Row:
-        return cluster_row(only(await connection.clusters([self._key]), "cluster", self._name))
+        found = await checked_clusters(connection, [self._key])
+        return cluster_row(only(found, "cluster", self._name))
 
     @property
     def members(self) -> Records[Host]:
@@ -126,10 +129,10 @@ class Clusters(Collection[Cluster]):
     _counted = "cluster"
 
     async def _read(self, connection: Connection) -> list[Row]:
-        return [cluster_row(each) for each in await connection.clusters()]
+        return [cluster_row(each) for each in await checked_clusters(connection)]
 
     async def _read_named(self, connection: Connection, name: str) -> list[Row]:
-        return [cluster_row(each) for each in await connection.clusters([name])]
+        return [cluster_row(each) for each in await checked_clusters(connection, [name])]
 
 
 class WithClusters(Driven):

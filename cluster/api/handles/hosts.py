@@ -88,6 +88,7 @@ class VmSummary(Record):
     id: str
     name: str
     state: VmState
+    health: str
     cluster: str
     host: str | None
     vcpus: int

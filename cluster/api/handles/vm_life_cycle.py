@@ -11,6 +11,7 @@ from cluster.api.handles.records import Json
 from cluster.api.handles.tasks import Orderable, Task
 from cluster.api.handles.vm_details import VmDetails, VmFields
 from cluster.api.operations import vms as operations
+from cluster.api.operations.down_vms import checked_vms
 from cluster.api.operations.fault_tolerance import pair_of_vm
 from cluster.api.operations.programs import program_row
 from cluster.api.operations.rows import Row
@@ -36,16 +37,26 @@ class VmHandle(Orderable, VmFields):
     async def _read(self, connection: Connection) -> Row:
         return vm_details(await self._find(connection))
 
+    async def _checked(self, connection: Connection) -> vrm_pb2.Vm:
+        return (await checked_vms(connection, [await self._find(connection)]))[0]
+
+    def _field(self, name: str) -> object:
+        if name != "health":  # only that needs the outages, which take longer to read
+            return super()._field(name)
+        health = self._driver.read(self._checked).health
+        self._driver.note_read(f"{self._name}.{name}", health)
+        return health
+
     def to_dict(self) -> dict[str, Json]:
         """Return the VM as ``fusion vm list --json`` lists it; ``show()`` adds its settings."""
-        return operations.vm_row(self._driver.read(self._find))
+        return operations.vm_row(self._driver.read(self._checked))
 
     def show(self) -> VmDetails:
         """Return all its attributes in one call. This queries its host, so it takes a moment."""
         return VmDetails(self._driver.do(self._show))
 
     async def _show(self, connection: Connection) -> Row:
-        vm = await self._find(connection, shared_memory=True)
+        (vm,) = await checked_vms(connection, [await self._find(connection, shared_memory=True)])
         pair = await pair_of_vm(connection, vm)
         return vm_details(vm) | {"program": program_row(connection, vm), "ft_pair": pair}
 

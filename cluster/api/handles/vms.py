@@ -19,7 +19,7 @@ from cluster.api.handles.migrations import MigratableVm, Migration
 from cluster.api.handles.names import name_in, optional_name
 from cluster.api.handles.network_parts import PortGroup, SecurityGroup
 from cluster.api.handles.programs import VmWithProgram
-from cluster.api.handles.records import Records
+from cluster.api.handles.records import Json, Records
 from cluster.api.handles.tasks import Task, Tasks, submitted
 from cluster.api.handles.vm_details import (
     DiskDevice,
@@ -32,6 +32,7 @@ from cluster.api.handles.vm_settings import ConfigurableVm
 from cluster.api.handles.vm_snapshots import Snapshot, VmWithSnapshots
 from cluster.api.operations import export_import
 from cluster.api.operations.clones import clone_settings, clone_vm
+from cluster.api.operations.down_vms import checked_vms
 from cluster.api.operations.export_import import Renaming
 from cluster.api.operations.fault_tolerance import list_pairs
 from cluster.api.operations.migrations import list_migrations
@@ -181,6 +182,14 @@ class Vms(Collection[Vm]):
 
     async def _find(self, connection: Connection, name: str) -> Row:
         return vm_row(await find_vm(connection, name))
+
+    def to_dicts(self) -> list[dict[str, Json]]:
+        """Return all VMs as ``fusion vm list --json`` lists them."""
+
+        async def read(connection: Connection) -> list[Row]:
+            return [vm_row(vm) for vm in await checked_vms(connection, await connection.vms())]
+
+        return list(self._driver.read(read))
 
     def where(
         self, *, cluster: Cluster | str | None = None, host: Host | str | None = None

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from cluster.api.connection import Connection, only
+from cluster.api.operations.down_vms import checked_clusters
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import vrm_pb2 as vrm
 
@@ -44,7 +45,7 @@ def cluster_row(cluster: vrm.Cluster) -> Row:
 async def cluster_with_hosts(
     connection: Connection, name: str
 ) -> tuple[vrm.Cluster, list[vrm.Host]]:
-    found = only(await connection.clusters([name]), "cluster", name)
+    found = only(await checked_clusters(connection, [name]), "cluster", name)
     return found, await connection.hosts(cluster=name)
 
 

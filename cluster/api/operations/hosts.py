@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cluster.api import values
 from cluster.api.connection import Connection, only
+from cluster.api.operations.down_vms import checked_vms
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vms import vm_row
 from cluster.rpc.enumerations import HOST_STATE_OF
@@ -72,7 +73,7 @@ def host_state(host: vrm.Host) -> str:
 async def host_with_vms(connection: Connection, name: str) -> tuple[vrm.Host, list[vrm.Vm]]:
     """Return a host, with the memory that its VMs share, and these VMs."""
     found = only(await connection.hosts([name], shared_memory=True), "host", name)
-    return found, await connection.vms(host=name)
+    return found, await checked_vms(connection, await connection.vms(host=name))
 
 
 async def libvirt_addresses(connection: Connection, host: str) -> Row:

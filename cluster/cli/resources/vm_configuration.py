@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import vms as operations
+from cluster.api.operations.down_vms import checked_vms
 from cluster.api.operations.fault_tolerance import pair_of_vm
 from cluster.api.operations.programs import program_row
 from cluster.api.operations.rows import Row
@@ -45,6 +46,7 @@ def show_vm(name: Vm, datacenter: DatacenterName = None, json: Json = False) -> 
 
     async def read(client: RemoteConnection) -> tuple[vrm.Vm, Row | None, Row | None]:
         vm = await operations.find_vm(client, name, shared_memory=True)
+        (vm,) = await checked_vms(client, [vm])
         return vm, program_row(client, vm), await pair_of_vm(client, vm)
 
     vm, program, pair = ask(datacenter, read)

@@ -8,7 +8,9 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.connection import Connection
 from cluster.api.operations import vms as operations
+from cluster.api.operations.down_vms import checked_vms
 from cluster.api.operations.vms import StopMode, vm_row
 from cluster.cli.resources.vm_snapshots import confirm_loss_of_snapshots, snapshots
 from cluster.cli.terminal import output, tables
@@ -19,6 +21,7 @@ from cluster.cli.terminal.submission import (
     submits_tasks,
 )
 from cluster.cli.terminal.vm_orders import submit_orders
+from cluster.rpc.v1 import vrm_pb2 as vrm
 
 vms = typer.Typer(
     help="List, create, start, stop, migrate, clone and change VMs.", no_args_is_help=True
@@ -38,7 +41,11 @@ def list_vms(
     json: Json = False,
 ) -> None:
     """List VMs."""
-    found = ask(datacenter, lambda client: client.vms(cluster=cluster, host=host))
+
+    async def read(client: Connection) -> list[vrm.Vm]:
+        return await checked_vms(client, await client.vms(cluster=cluster, host=host))
+
+    found = ask(datacenter, read)
     if json:
         output.document({"vms": [vm_row(vm) for vm in found]})
     else:

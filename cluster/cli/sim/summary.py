@@ -113,6 +113,9 @@ def _states(cluster: ClusterMeasures) -> str:
     """
     off_s = cluster.vm_seconds_off
     seconds = {state: s - off_s.get(state, 0.0) for state, s in cluster.vm_seconds.items()}
+    for state, waited_s in cluster.vm_seconds_waiting.items():
+        seconds[state] -= waited_s
+    seconds["waiting"] = sum(cluster.vm_seconds_waiting.values())
     total_s = sum(seconds.values())
     shares = {state: s / total_s for state, s in seconds.items() if s > 0}
     ordered = sorted(shares.items(), key=lambda each: -each[1])

@@ -12,7 +12,6 @@ from cluster.rpc.pools import condition_phrase, reason_of
 from cluster.rpc.v1 import vrm_pb2
 from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.open_outages import OpenOutage, open_outages
-from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.accounts.words import format_span
 from fusion.health.recent_outages import describe_outages
 from fusion.health.verdict import Health, Level, Topic
@@ -33,7 +32,7 @@ def health_heading(health: Health) -> Text:
 
 def vm_phrases(accounts: Accounts, status: vrm_pb2.Status) -> list[str]:
     """Return the state of each VM. An outage that the VRM has not noticed also counts."""
-    down = {account.name for account in accounts.open if account.kind is AccountKind.VM}
+    down = accounts.down_vms
     down -= {vm.spec.name for vm in status.vms if vm.health in (VmHealth.AT_REST, VmHealth.WAITING)}
     return ["down" if vm.spec.name in down else vm_phrase(vm) for vm in status.vms]
 

@@ -109,18 +109,18 @@ def state_colour(state: str) -> str:
     return COLOURS.get(state, TRANSITIONAL if state else "")
 
 
-def unknown(cluster: vrm.Cluster) -> str:
-    """Return the numbers of VMs that are down or in state ``unknown``, as the end of a phrase."""
-    counts = {"down": cluster.vms_down, "unknown": cluster.vms_unknown}
-    return "".join(f", {count} {word}" for word, count in counts.items() if count)
+def not_running(cluster: vrm.Cluster) -> str:
+    """Return the numbers of VMs that are down, or else ``unknown``, as the end of a phrase."""
+    counts = {"down": cluster.vms_down, "unknown": cluster.vms_unknown}  # a VM can be both
+    return next((f", {count} {word}" for word, count in counts.items() if count), "")
 
 
-def cluster_columns(clusters: Iterable[vrm.Cluster], *, with_unknown: bool = True) -> list[Column]:
+def cluster_columns(clusters: Iterable[vrm.Cluster], *, with_rest: bool = True) -> list[Column]:
     found = list(clusters)
     return [
         Column("CLUSTER", [cluster.name for cluster in found]),
         Column("HOSTS", [f"{c.hosts_normal}/{c.hosts} normal{standby(c)}" for c in found]),
-        Column("VMS", [f"{c.vms_up}/{c.vms} running{unknown(c) * with_unknown}" for c in found]),
+        Column("VMS", [f"{c.vms_up}/{c.vms} running{not_running(c) * with_rest}" for c in found]),
         Column("CPU", [_load(c.cpu_used_mhz, c.cpu_capacity_mhz) for c in found], right=True),
         _capacity("CPU", [format_mhz(c.cpu_capacity_mhz) for c in found]),
         Column("MEMORY", [_load(c.memory_used_bytes, c.memory_bytes) for c in found], right=True),
@@ -181,6 +181,7 @@ def standby(cluster: vrm.Cluster) -> str:
 _VM_TROUBLES: dict[str, str] = {
     VmHealth.WAITING: "waiting",
     VmHealth.FROZEN: "frozen",
+    VmHealth.DOWN: "down",
     VmHealth.UNREACHABLE: "unreachable",
     **dict.fromkeys(
         (VmHealth.OFF, VmHealth.NEEDS, VmHealth.GUEST_FAULT, VmHealth.NO_STORAGE), "down"

@@ -47,6 +47,7 @@ class ClusterMeasures:
     hosts: HostMeasures
     vm_seconds: dict[str, float]
     vm_seconds_off: dict[str, float]  # the part of VMs that were meant to be off
+    vm_seconds_waiting: dict[str, float]  # the part of VMs that were waiting for a host
     ready_s: float
     ready_share: float  # of the demanded processor time
     migrations: MigrationCounts
@@ -73,6 +74,7 @@ class Meter:
         self._ready = ReadyTotals(self._clusters)
         self._states = StateTotals(self._clusters)
         self._states_off = StateTotals(self._clusters)
+        self._states_waiting = StateTotals(self._clusters)
         self._on_hosts = _OnHosts(self._states)
         self._counted_s = 0.0  # end of the time for which VM states have been counted
         #: Names of the VMs that ever ran.
@@ -122,6 +124,7 @@ class Meter:
                 hosts=self._hosts.measures(name, self._migrations.pdm(name)),
                 vm_seconds=self._states.vm_seconds(name),
                 vm_seconds_off=self._states_off.vm_seconds(name),
+                vm_seconds_waiting=self._states_waiting.vm_seconds(name),
                 ready_s=self._ready.ready_s(name),
                 ready_share=self._demand.ready_share(name),
                 migrations=migrations[name],
@@ -210,6 +213,7 @@ class Meter:
             counts = self._on_hosts.counts + self._without_host.counts
             self._states.add(now_s - self._counted_s, counts)
             self._states_off.add(now_s - self._counted_s, self._without_host.counts_off)
+            self._states_waiting.add(now_s - self._counted_s, self._without_host.counts_waiting)
             self._counted_s = now_s
 
 
@@ -263,8 +267,9 @@ class _WithoutHost:
         self._cluster_of: Ints = _NONE
         self._configurations = -1  # a VM may have changed its cluster since
         self.counts = states.count(cluster_row=_NONE, state=self._state)
-        #: The part of ``counts`` that is meant to be off.
-        self.counts_off = self.counts
+        #: The part of ``counts`` that is meant to be off, and the one that is waiting for a host.
+        self.counts_off = self.counts_waiting = self.counts
+        self._waiting: Ints = _NONE
         self._desires = -1
         #: Numbers of the VMs that were off when the VRM was asked, and of those meant to be.
         self._asked: Ints = _NONE
@@ -282,6 +287,8 @@ class _WithoutHost:
         if facts is not None and self.outdated(facts):
             self._state = WITHOUT_HOST[facts.snapshot().vm_state]
             self._find_off(facts)
+            missed = np.setdiff1d(self._asked, self._off).tolist() if self._asked.size else []
+            self._waiting = np.array(facts.waiting_vms(missed), dtype=np.int64)
             if facts is not self._facts or facts.configurations != self._configurations:
                 self._cluster_of, self._configurations = _NONE, facts.configurations
             self._facts, self._revision, self._desires = facts, facts.revision, facts.desires
@@ -297,8 +304,10 @@ class _WithoutHost:
         self.counts = self._states.count(
             cluster_row=self._cluster_of[numbers], state=state[numbers]
         )
-        off = self._off[np.isin(self._off, numbers)] if self._off.size else _NONE
-        self.counts_off = self._states.count(cluster_row=self._cluster_of[off], state=state[off])
+        parts = (it[np.isin(it, numbers)] if it.size else it for it in (self._off, self._waiting))
+        self.counts_off, self.counts_waiting = (
+            self._states.count(cluster_row=self._cluster_of[it], state=state[it]) for it in parts
+        )
 
     def _find_off(self, facts: VrmInspection) -> None:
         """Ask which VMs are meant to be off, unless the last answer still holds."""

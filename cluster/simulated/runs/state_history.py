@@ -57,6 +57,7 @@ class HistoryObserver:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
+        self._recorder.accounts.note_change(self._sampled_s)
         self.history_file.amend(self._recorder.catch_up())
         self.history_file.__exit__(kind, error, trace)
 

@@ -21,7 +21,7 @@ from __future__ import annotations
 
 import struct
 import zlib
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -65,13 +65,17 @@ class Frame:
             host_demand=grown(self.host_demand, count),
         )
 
-    def with_down(self, rows: NDArray[np.int64]) -> Frame:
-        """Return this frame with the VMs of ``rows`` down, if they seem to be working."""
+    def with_down(self, rows: NDArray[np.int64], stopped: Sequence[int] = ()) -> Frame:
+        """Return this frame with the VMs of ``rows`` down, if they seem to be working.
+
+        ``stopped`` are the rows of hosts that have failed, although the VRM may not know yet.
+        """
         if not len(rows):
             return self
         rows, states = rows[rows < len(self.vm_state)], self.vm_state.copy()
         rows = rows[np.isin(states[rows], WORKING)]
-        are_silent = np.isin(self.vm_host[rows], np.flatnonzero(np.isin(self.host_state, [*DOWN])))
+        failed = [*np.flatnonzero(np.isin(self.host_state, [*DOWN])), *stopped]
+        are_silent = np.isin(self.vm_host[rows], failed)
         states[rows] = np.where(are_silent, VmDisplayState.SILENT, VmDisplayState.UNREACHABLE)
         return replace(self, vm_state=states)
 

@@ -123,6 +123,8 @@ class Recorder:
         self.sampler = FrameSampler(self._present, datacenter.heartbeat_interval_s)
         self._last = Frame.empty(len(self._places))
         self._hostless_rows = np.empty(0, np.int64)  # of new VMs
+        #: Rows of the VMs with an open account, and their states according to the VRM.
+        self._down_rows, self._down_states = np.empty(0, np.int64), np.empty(0, np.uint8)
         self._generation = 0
         self._began_s = -np.inf
         #: Time in which all hosts report to a VRM that has started again.
@@ -168,11 +170,16 @@ class Recorder:
 
     async def add_accounts(self, sample: StateSample) -> None:
         """Add waits and accounts to the last sample, once it has the table ``faults``."""
+        states = sample.frame.vm_state
+        if (states[self._down_rows] != self._down_states).any():  # no table may show that
+            self.accounts.note_change(sample.frame.time_s)
         await self.accounts.follow(sample.frame.time_s, self._waits.waits, sample.patch)
         # Clients and hosts see some outages that the VRM doesn't, or sooner.
-        if down := self.accounts.down_vms():
-            rows = [row for row, (name, _) in enumerate(self.sampler.vms) if name in down]
-            sample.frame = sample.frame.with_down(np.array(rows, np.int64))
+        down = self.accounts.down_vms()
+        vms = self.sampler.vms[: len(states)] if down else []
+        self._down_rows = np.flatnonzero([name in down for name, _ in vms])
+        self._down_states = states[self._down_rows]
+        sample.frame = sample.frame.with_down(self._down_rows)
 
     def _learn_clusters(self, frame: Frame, renamed: Sequence[int]) -> None:
         """Give the accounts the cluster of each new or moved VM, as soon as that has a host."""

@@ -30,7 +30,7 @@ def _are(shown: Iterable[IntEnum], all_states: type[IntEnum]) -> NDArray[np.bool
 
 #: Tables by display state, which take a tenth of the time of ``np.isin``.
 _REPORT = _are(REPORTING, HostDisplayState)
-_WORK = _are(WORKING, VmDisplayState)
+_USE_CPU = _are((*WORKING, VmDisplayState.BOOTS), VmDisplayState)
 
 
 class FrameSampler:
@@ -125,7 +125,7 @@ class FrameSampler:
         shown[np.array(states.elsewhere_vm, np.int64)] = VmDisplayState.ELSEWHERE
         self._mark_abandoned(states, shown)
         load = as_load(np.fromiter(states.vm_cpu_used_mhz, np.float64, count) / self._cpu_mhz)
-        load[~_WORK[shown]] = 0
+        load[~_USE_CPU[shown]] = 0
         return np.where(placed, self._order[host], NO_HOST), shown, load
 
     def _mark_abandoned(self, states: vrm_pb2.States, shown: NDArray[np.uint8]) -> None:

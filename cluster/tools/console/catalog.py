@@ -10,9 +10,9 @@ from typing import Any, Protocol
 from cluster.system.file_names import check_accessible
 from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
+from cluster.tools.console.final_frames import FinalFrames
 from cluster.tools.console.older_runs import TableRun, has_tables
 from cluster.tools.console.recorded_programs import with_programs
-from cluster.tools.console.upgrades.frames import CURRENT_FRAMES, UpgradedFrames
 from cluster.tools.console.upgrades.steps import upgrade
 from fusion.errors import InvalidInput
 
@@ -39,10 +39,8 @@ def read(folder: Path) -> Recording:
     """
     run = _as_recorded(folder)
     try:
-        has_old_frames = run.document["format"] < CURRENT_FRAMES
         upgrade(run.document)
-        if has_old_frames:
-            run = UpgradedFrames(run.document, run.chunk)
+        run = FinalFrames(run.document, run.chunk)
         run.document = with_health(with_programs(run.document, folder))
     except AttributeError, LookupError, TypeError, ValueError:
         raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None

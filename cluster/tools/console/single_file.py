@@ -23,6 +23,7 @@ from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import summary
 from cluster.tools.console.app import PAGE
 from cluster.tools.console.catalog import Recording
+from cluster.tools.console.final_frames import FinalFrames
 from cluster.tools.console.guard import Handler
 from cluster.tools.console.live import LiveState
 
@@ -65,12 +66,13 @@ class _Copy:
     """A running datacenter up to this second."""
 
     def __init__(self, live_state: LiveState) -> None:
-        document = with_health(live_state.document)  # each outage from its true beginning
+        final = FinalFrames(live_state.document, live_state.history.chunk)
+        document = with_health(final.document)  # each outage from its true beginning
         self.document = {
             **document,
             "about": {**document["about"], "source": "recorded run", "orders": False},
         }
-        self.chunk = live_state.history.chunk
+        self.chunk = final.chunk
 
 
 def _document(title: str, data: str) -> str:

@@ -6,9 +6,13 @@ import json
 import pytest
 
 from cluster import Datacenter
+from cluster.cli.sim.summary import _states
 from cluster.cli.terminal.tables import vm_phrase
 from cluster.files.datacenter import load
+from cluster.simulated.runs.meter import Meter
+from cluster.telemetry.state_history.frames import unpacked
 from cluster.telemetry.state_history.history_file import TABLES
+from cluster.telemetry.state_history.states import VmDisplayState
 from cluster.tools.console.catalog import read
 from fusion.errors import FusionError
 from tests.released.interfaces import DATA
@@ -112,3 +116,50 @@ def test_a_port_that_the_file_closes_to_users_is_no_outage():
         assert "mirror-only" in {port.state for port in dc.net.ports}
         assert set(healths(dc).values()) == {"up"}
         assert not dc.status().accounts
+
+
+@needs_node
+def test_a_forced_stop_ends_the_outage_of_a_hung_guest_in_the_record(tmp_path):
+    with Datacenter.simulate(TIGHT) as dc:
+        dc.fault("guest_hang", "a1")
+        dc.run(8)
+        assert (dc.vms["a1"].health, [it.vms_up for it in dc.clusters]) == ("down", [3])
+        dc.vms["a1"].stop(mode="force")
+        dc.run(15)
+        (outage,) = dc.outages()
+        dc.write_run(tmp_path / "run")
+        (end,) = page_values(tmp_path / "run", [dc.now])
+    assert (end["now"], end["lost"]) == (0, pytest.approx(outage.lost_s, abs=0.01))
+
+
+@needs_node
+def test_the_vms_of_a_crashed_host_are_never_shown_as_running(tmp_path):
+    with Datacenter.simulate(TIGHT) as dc:
+        dc.fault("host_crash", "h1")
+        times_s = [dc.now + after_s for after_s in (1, 2, 3)]
+        dc.run(5)
+        dc.write_run(tmp_path / "run")
+    assert {it["vms"]["a1"][0] for it in page_values(tmp_path / "run", times_s)} == {
+        "not responding"
+    }
+    assert read(tmp_path / "run").document["facts"]["demand_peaks"]
+
+
+def test_the_summary_tells_waiting_vms_from_stopped_ones():
+    with Datacenter.simulate(TIGHT) as dc:
+        meter = Meter(dc._driver.world, 1000)
+        dc.fault("host_crash", "h1")
+        dc.run(60)
+        (cluster,) = meter.clusters()
+    assert cluster.vm_seconds_waiting == {"stopped": pytest.approx(cluster.vm_seconds["stopped"])}
+    assert "waiting" in _states(cluster)
+    assert "stopped" not in _states(cluster)
+
+
+def test_a_booting_vm_has_its_load_in_frames(tmp_path):
+    with Datacenter.simulate(TIGHT | {"vms": [VM | {"name": "a1", "boot": "4s"}]}) as dc:
+        dc.vms["a1"].stop(mode="force")
+        dc.vms["a1"].start()
+        dc.write_run(tmp_path / "run")
+    frames = unpacked(read(tmp_path / "run").chunk(0), 2)
+    assert any(it.vm_load[it.vm_state == VmDisplayState.BOOTS].any() for it in frames)

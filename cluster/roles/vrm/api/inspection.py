@@ -31,7 +31,7 @@ from fusion.settings.balancing import Rule
 from fusion.spec import ClusterSpec, VmSpec
 from fusion.storage.local_copies import FROM_COPY
 from fusion.storage.local_volumes import is_all_local
-from fusion.vms.states import VmState
+from fusion.vms.states import VmHealth, VmState
 
 
 @dataclass(frozen=True, slots=True)
@@ -214,6 +214,12 @@ class VrmInspection:
     def vm_healths(self) -> list[str]:
         """Return the health of each of ``vms``."""
         return [health.value for health in self._core.health.of(self._inventory.vms.values())]
+
+    def waiting_vms(self, numbers: Iterable[int]) -> list[int]:
+        """Return those of ``numbers`` whose VMs are waiting for a host."""
+        vms = [self._inventory.vms[it] for it in numbers if it in self._inventory.vms]
+        healths = zip(vms, self._core.health.of(vms) if vms else (), strict=True)
+        return [vm.number for vm, health in healths if health is VmHealth.WAITING]
 
     def vms_of(self, numbers: Iterable[int]) -> list[VmFact]:
         """Return the VMs of those ``numbers`` that exist."""

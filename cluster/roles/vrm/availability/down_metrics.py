@@ -50,7 +50,8 @@ class DownMetrics:
         inventory, rule, up = self._core.inventory, self._core.health, VmHealth.UP
         vms = inventory.vms.values()
         clusters = (cluster.name for cluster in inventory.datacenter.clusters)
-        counts: _Figures = {(name, it.value): 0 for name in clusters for it in VmHealth}
+        known = [it.value for it in VmHealth if it is not VmHealth.DOWN]
+        counts: _Figures = {(name, it): 0 for name in clusters for it in known}
         for name, count in Counter(vm.spec.cluster for vm in vms).items():
             counts[name, up.value] = count
         down: _Figures = {}

@@ -7,6 +7,13 @@ serves those of the accounts, which go on during a power cut.
 from __future__ import annotations
 
 from cluster.telemetry.observe.dashboards.outages import OF_SERVICES, OF_THIS_VM, OF_VMS
+from cluster.telemetry.observe.dashboards.vm_counts import (
+    BUT_AT_REST,
+    IN_OUTAGE,
+    SHOULD_RUN,
+    UNPLANNED,
+    by_name,
+)
 from cluster.telemetry.observe.panels import Shares, Unit
 from cluster.telemetry.observe.queries import (
     HERE,
@@ -65,25 +72,17 @@ def _services() -> str:
 
 def _vms() -> str:
     """Return the share of the VMs that should run which neither the VRM nor an account has down."""
-
-    def by_name(series: str) -> str:
-        return relabelled(series, "name", "${1}", "vm_name", "(.+)")
-
-    should_run = f'sum(fusion_vrm_vms_by_health{{{IN_CLUSTERS}, health!="at-rest"}})'
-    of_vms = f'{OF_VMS}, cluster!=""'  # guest clusters have accounts too
-    unplanned = f'{of_vms}, cause!="order"'
-    but_at_rest = f" unless on (name) {by_name(f'fusion_vrm_vm_at_rest{{{HERE}}}')}"
-    down = f"count(fusion_outage_began_seconds{{{unplanned}}}{but_at_rest})"
+    should_run, down = f"sum({SHOULD_RUN})", f"count{IN_OUTAGE}"
     known = by_name(f'fusion_vrm_vm_down{{{IN_CLUSTERS}, reason!="silent"}}')
     accounted = f"fusion_outage_began_seconds{{{OF_VMS}}}"
     # Accounts have the seconds of an outage that has just ended, which the VRM may not know yet.
     just_ended = f"{accounted} offset $__interval"
     only_known = f"count({known} unless on (name) ({accounted} or {just_ended}))"
-    without_power = f'count(fusion_outage_began_seconds{{{of_vms}, cause="site-down"}})'
+    without_power = f'count(fusion_outage_began_seconds{{{UNPLANNED}, cause="site-down"}})'
     # A power cut can outlast the VRM's last known count.
     total = f"({last_known(should_run)} or {without_power})"
     # In a pause, no downtime is added.
-    lost = f"({_accounted_loss(unplanned, but=but_at_rest)} or {down} or 0 * {should_run})"
+    lost = f"({_accounted_loss(UNPLANNED, but=BUT_AT_REST)} or {down} or 0 * {should_run})"
     share = _rest(f"({lost} + ({only_known} or vector(0))) / ({total} > 0)")
     return f"{share} or 1 + 0 * {should_run}"
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.observe.dashboards.vm_counts import RUNNING
 from cluster.telemetry.observe.host_states import FAILED_STATES
 from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
@@ -38,7 +39,7 @@ CLUSTERS_NOW = Table(
         Column(_TOLERANCE, "survives host loss", states=_ANSWERS),
         Column(_count("fusion_vrm_hosts", "normal"), "hosts in use"),
         Column(_count("fusion_vrm_hosts", FAILED_STATES), "failed", thresholds=ANY_IS_BAD),
-        Column(f'sum by (cluster) (fusion_vrm_vms_by_health{{{IN_CLUSTERS}, health="up"}})', "VMs"),
+        Column(RUNNING, "VMs"),
         Column(_CPU_USE, "CPU use", Unit.RATIO, FULLNESS, bar=True),
         Column(_VCPUS_PER_CORE, "vCPUs per core", decimals=2),
         Column(_MEMORY_USE, "memory use", Unit.RATIO, FULLNESS, bar=True),

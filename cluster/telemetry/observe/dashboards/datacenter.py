@@ -15,6 +15,7 @@ from cluster.telemetry.observe.dashboards.trouble import (
     FAULTS_NOW,
     SERVICES_NOW,
 )
+from cluster.telemetry.observe.dashboards.vm_counts import LOST, RUNNING
 from cluster.telemetry.observe.host_states import (
     FAILED_STATES,
     HOSTS_NOW,
@@ -83,8 +84,8 @@ _OVERVIEW = PanelRow(
         ),
         Stat(
             "VMs running",
-            "VMs that are working and reachable according to the VRM, including migrating ones.",
-            (Query(f'sum(fusion_vrm_vms_by_health{{{IN_CLUSTERS}, health="up"}})', "VMs"),),
+            "VMs that are working and reachable, including migrating ones.",
+            (Query(f"sum{RUNNING}", "VMs"),),
             Unit.NUMBER,
             width=3,
             absent=NO_VRM,
@@ -92,13 +93,7 @@ _OVERVIEW = PanelRow(
         Stat(
             "VMs lost or frozen",
             "VMs that should be running, but are down or on a host that is not responding.",
-            (
-                Query(
-                    f"count(max by (vm) (fusion_vrm_vm_down{{{IN_CLUSTERS}}}))"
-                    f" or 0 * max(fusion_vrm_generation{{{HERE}}})",
-                    "VMs",
-                ),
-            ),
+            (Query(f"count({LOST}) or 0 * max(fusion_vrm_generation{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
             thresholds=ANY_IS_BAD,
             width=3,

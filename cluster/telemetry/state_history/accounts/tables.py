@@ -57,14 +57,17 @@ class AccountTables:
         """Add the changes to a ``patch`` that has those of all other tables."""
         self._put_waits(waits, patch)
         if await self._sources.follow(now_s, patch):
-            self._changed_s = now_s
-            self._due_s = now_s
+            self.note_change(now_s)
         # While time stands still, no later sample would catch up.
         stands_still = now_s == self._sampled_s
         self._sampled_s = now_s
         has_rested = now_s - self._calculated_s >= len(self._unsettled) // OUTAGES_PER_S
         if has_rested or stands_still:
             await self.catch_up(patch)
+
+    def note_change(self, now_s: float) -> None:
+        """Calculate again soon, because an account may have changed."""
+        self._changed_s, self._due_s = now_s, min(self._due_s, now_s)
 
     async def catch_up(self, patch: Patch) -> None:
         """Add the changes up to the last sample."""

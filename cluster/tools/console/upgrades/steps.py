@@ -112,5 +112,5 @@ _STEPS: Mapping[int, Sequence[Callable[[Document], None]]] = {
         add_service_totals,
         add_accounts,
     ),
-    2: (_add_display_states,),  # see also ``frames.py``
+    2: (_add_display_states,),
 }

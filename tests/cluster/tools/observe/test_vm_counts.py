@@ -8,6 +8,7 @@ from random import Random
 
 import pytest
 
+from cluster import Datacenter
 from cluster.api.orders.reading import read_order
 from cluster.telemetry.metrics.discovery import SCRAPE_S
 from cluster.tools.console.catalog import read
@@ -106,3 +107,47 @@ def test_running_and_down_vms_agree(seed, tmp_path):
         least, most = tables.span("share", at_s - SCRAPE_S - APART_S, at_s + APART_S)
         least -= (most - least) * APART_S / SCRAPE_S
         assert least - 0.001 <= line[at_s] <= most + 0.001, at_s
+
+
+def test_all_views_count_an_outage_that_the_vrm_has_not_noticed(tmp_path):
+    file = {
+        "platform": "fusioncompute",
+        "hosts": [{"name": "h{}", "count": 2, "cores": 16, "memory": "32GiB"}],
+        "storage": {
+            "arrays": [{"name": "san", "datastores": [{"name": "ds", "capacity": "1TiB"}]}]
+        },
+        "vms": [
+            {
+                "name": "a{}",
+                "count": 4,
+                "vcpus": 1,
+                "memory": "1GiB",
+                "boot": "2s",
+                "volumes": [{"size": "1GiB"}],
+            }
+        ],
+        "clients": [{"vms": "all", "every": "1s"}],
+    }
+    with Datacenter.simulate(file) as dc:
+        dc.run(5)
+        began_s = dc.now
+        dc.fault("array_crash", "san")
+        dc.run(20)
+        status = dc.status()
+        assert len(status.accounts) == 4
+        assert [(it.vms_up, it.vms_down) for it in (*status.clusters, *dc.clusters)] == [(0, 4)] * 2
+        assert [vm.health for vm in (*status.vms, *dc.vms)] == ["down"] * 8
+        dc.write_run(tmp_path / "run")
+        ended_s = dc.now
+    frames_s = [at_s for at_s, *_ in read(tmp_path / "run").document["counts"] if at_s > began_s]
+    pages = page_values(tmp_path / "run", [at_s + 0.001 for at_s in frames_s])
+    assert [(it["affected"], it["running"]) for it in pages] == [
+        (it["now"], 4 - it["now"]) for it in pages
+    ]
+    assert pages[-1]["now"] == 4
+    with replayed(tmp_path, "run") as replay:
+        shown = replay.dashboard("datacenter", ended_s - 1)
+        for title, expected in (("VMs running", 0), ("VMs lost or frozen", 4)):
+            panel = shown.panel(title)
+            (series,) = shown.series(panel, *panel["targets"])
+            assert float(series["values"][-1][1]) == expected, title

@@ -7,7 +7,7 @@ import { bytes, clock, percent } from "../format.js";
 import { addressesOf, haOf, hostSpec, memoryUsed, presentAt, vmSpec } from "../inventory.js";
 import { NewVmButton } from "../menu.js";
 import { Host, Vm } from "../panels/host.js";
-import { ABSENT, byHost, GONE, HOST_STATES, isDown, reports, STATE_SIGNS, STATES } from "../run.js";
+import { ABSENT, byHost, GONE, HOST_STATES, isDown, LOST, reports, STATE_SIGNS, STATES, WAITS } from "../run.js";
 import { Table } from "../table.js";
 import { h } from "../ui.js";
 
@@ -46,7 +46,7 @@ function vms({ run, frame, time, state, go }) {
       { id: "state", title: "State", value: stateName, cell: (row) => [h("i.sign", { class: STATE_SIGNS[frame.vmState[row]] }), stateName(row)] },
       { id: "host", title: "Host", value: host },
       ...(about.vm_specs ? placed : []),
-      figures("cpu", "CPU", (row) => frame.vmLoad[row] / 255, percent),
+      figures("cpu", "CPU", (row) => (frame.vmState[row] === LOST || frame.vmState[row] === WAITS ? undefined : frame.vmLoad[row] / 255), percent),
       ...(about.vm_specs ? configured : []),
     ],
     text: (row) => {

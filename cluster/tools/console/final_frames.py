@@ -1,4 +1,4 @@
-"""Frames of records before format 3, with the VM states and peaks that recorders now add."""
+"""Frames of a finished record, corrected by its accounts, which are backdated after a sample."""
 
 from __future__ import annotations
 
@@ -11,14 +11,12 @@ from cluster.telemetry.state_history.frames import NO_HOST, unpacked
 from cluster.telemetry.state_history.history import History
 from cluster.telemetry.state_history.source import Document, end_of
 from cluster.telemetry.state_history.states import NOT_ON_HOST, VmDisplayState
+from cluster.telemetry.state_history.stopped_hosts import STOPPING
 from fusion.health.accounts.outage_account import AccountKind
 
-#: First format whose frames need no upgrade.
-CURRENT_FRAMES = 3
 
-
-class UpgradedFrames:
-    """A recording whose ``document`` has been upgraded already."""
+class FinalFrames:
+    """A recording with final VM states and demand peaks. ``document`` has the current format."""
 
     def __init__(self, document: Document, chunk: Callable[[int], bytes | None]) -> None:
         about, tables = document["about"], document["tables"]
@@ -31,6 +29,14 @@ class UpgradedFrames:
             for phase in filter(is_outage, account["phases"])
         ]
         rows, from_s, to_s = np.array(outages).reshape(-1, 3).T
+        accounted = np.unique(rows).astype(np.int64)
+        host_row = {name: row for row, name in enumerate(about["hosts"])}
+        stops = [
+            (host_row[host], fault["began"], end_of(fault["ended"]))
+            for fault in tables.get("faults", {}).values()
+            for host in fault["targets"]
+            if fault["kind"] in STOPPING and host in host_row
+        ]
         history = History(hosts)
         for number, *_ in document["chunks"]:
             for frame in unpacked(chunk(int(number)) or b"", hosts):
@@ -38,11 +44,18 @@ class UpgradedFrames:
                     NO_HOST
                 )
                 down = rows[(from_s <= frame.time_s) & (frame.time_s < to_s)]
-                history.add(frame.with_down(down.astype(np.int64)))
+                stopped = [row for row, began, ended in stops if began <= frame.time_s < ended]
+                # An outage may also have ended earlier than the recorder knew.
+                marked = np.flatnonzero(frame.vm_state == VmDisplayState.UNREACHABLE)
+                frame.vm_state[marked[np.isin(marked, accounted)]] = VmDisplayState.RUNS
+                history.add(frame.with_down(down.astype(np.int64), stopped))
+        document = {
+            **document,
+            "facts": {**document["facts"], "demand_peaks": history.demand_peaks},
+        }
         if history.counts:
             document["counts"] = list(history.counts)
             document["chunks"] = [[*each, 0] for each in history.index()]
-        document["facts"]["demand_peaks"] = history.demand_peaks
         self.document, self._history = document, history
 
     def chunk(self, number: int) -> bytes | None:
