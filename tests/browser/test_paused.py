@@ -25,7 +25,8 @@ def test_the_page_shows_the_end_of_a_jump_and_marks_the_rest(page: Page, tmp_pat
         jump(live, 21.0)
         page.shows("down for", "aside")
         jump(live, 200.0506)  # rows of this instant are rounded up
-        page.shows("All is well", "aside")
+        page.shows_time(live.clock)
+        assert "All is well" in page.text("aside")  # at once, and not after a reconnection
         page.lacks("wasn't observed")
         page.show("map?at=100")
         page.shows("This time wasn't observed")
