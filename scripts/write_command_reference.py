@@ -46,8 +46,7 @@ def _overview(top: Any) -> Iterator[str]:
         panel = command.rich_help_panel
         row = f"| [`fusion {name}`](fusion-{name}.md) | {_cell(_summary(command))} |"
         groups.setdefault(panel if isinstance(panel, str) else "Commands", []).append(row)
-    *others, for_beginners = groups.items()  # last in a terminal, where the top scrolls away
-    for group, rows in (for_beginners, *others):
+    for group, rows in groups.items():
         yield from (f"## {group}\n", "| command | purpose |", "|---|---|", *rows, "")
 
 

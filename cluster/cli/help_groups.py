@@ -11,17 +11,20 @@ from typing import Any
 #: Titles with their members, by command.
 Groups = Mapping[str, Mapping[str, str]]
 
+#: Groups whose commands the top help only names, so that it fits on one screen.
+_ONLY_NAMED = {
+    "Resources": "cluster drs migration template net volume datastore array",
+    "Availability": "service failover ft client guest-cluster vrm site",
+    "Activity": "events alarm task time state replay exec probe",
+    "Files and support": "validate schema traces collect audit",
+}
+
 COMMAND_GROUPS: Groups = {
     "fusion": {
-        "Running a datacenter": "status console observe events time state down",
-        "Simulation and planning": "sim study replay",
-        "Hosts and VMs": "vm host cluster template drs migration task alarm",
-        "Storage and networking": "volume datastore array net",
-        "Availability": "service failover client ft guest-cluster vrm site",
-        "Real programs": "exec probe",
-        "Files and help": "docs example validate schema traces collect audit",
-        # Last, since the top of so long a help scrolls off the screen.
-        "Getting started": "demo up chaos import",
+        "Launch and watch": "demo up status console observe down",
+        "Test and plan": "chaos import sim study",
+        "Operate and learn": "vm host example docs",
+        **_ONLY_NAMED,
     },
     "fusion vm": {
         "Inspection": "list show",
@@ -119,6 +122,14 @@ def arrange_help(command: Any, path: str = "fusion") -> None:
         command.commands = _arranged(command.commands, COMMAND_GROUPS[path])
     for name, each in getattr(command, "commands", {}).items():
         arrange_help(each, f"{path} {name}")
+
+
+def shorten_help(top: Any) -> None:
+    """Replace the descriptions of the less common commands of ``top`` with lists of names."""
+    for each in top.commands.values():
+        each.hidden = each.rich_help_panel in _ONLY_NAMED
+    lists = (f"{title + ':':19}{names}" for title, names in _ONLY_NAMED.items())
+    top.epilog = "\n".join(("\b", *lists))
 
 
 def _arranged(members: Mapping[str, Any], groups: Mapping[str, str]) -> dict[str, Any]:

@@ -34,7 +34,7 @@ _NEXT = (
 
 
 def demo() -> None:
-    """Watch DRS, live migration, FT and HA in action, in about a minute.
+    """Watch DRS, live migration, FT and HA, in about a minute.
 
     The demo launches a small datacenter and shows each command it runs. It writes an experiment
     report to demo-report, and doesn't touch your own datacenters.

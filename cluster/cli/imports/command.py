@@ -96,7 +96,7 @@ def import_estate(
     force: Annotated[bool, typer.Option("--force", help="Overwrite FILE if it exists.")] = False,
     json: Json = False,
 ) -> None:
-    """Create a datacenter file from a vSphere or Proxmox inventory, or from traces.
+    """Import a vSphere or Proxmox inventory, or load traces.
 
     VMs start on the hosts they were running on. Values missing from the export are assumed, and
     marked as such in the file. The file records the source platform, so that platform's timers

@@ -44,32 +44,16 @@ def test_groups_name_only_options_that_exist(commands: dict[str, Any]) -> None:
         assert set(" ".join(groups.values()).split()) <= known, path
 
 
-def test_commands_are_listed_in_their_groups(fusion: Fusion) -> None:
-    text = fusion("--help").out
-    assert re.findall(r"─ (\w[\w ]+) ─", text) == ["Options", *COMMAND_GROUPS["fusion"]]
-
-
 @pytest.mark.parametrize("columns", ["80", "120"])
-def test_the_first_steps_stay_on_a_terminal_of_30_lines(fusion, monkeypatch, columns):
+def test_the_help_fits_on_a_screen_and_names_every_command(fusion, monkeypatch, columns):
     monkeypatch.setenv("COLUMNS", columns)
-    screen = "\n".join(fusion("--help").out.splitlines()[-29:])  # the prompt takes one line
-    _, title, beginners = screen.partition("Getting started")
-    assert title
-    assert re.findall(r"│ ([a-z]+)  ", beginners) == ["demo", "up", "chaos", "import"]
-    steps = re.findall(r"  fusion ([a-z]+)", beginners)
-    assert steps == [
-        "demo",
-        "up",
-        "host",
-        "drs",
-        "vm",
-        "ft",
-        "net",
-        "observe",
-        "chaos",
-        "import",
-        "chaos",
-    ]
+    text = fusion("--help").out
+    assert len(text.splitlines()) <= 40
+    assert re.findall(r"'fusion (\w+)", text) == ["demo", "up"]
+    described = re.findall(r"│ ([a-z]+)  ", text)
+    assert (described[:2], len(described)) == (["demo", "up"], 14)
+    named = " ".join(re.findall(r"^ [A-Z][a-z ]+:  +(.*)", text, re.M)).split()
+    assert sorted([*described, *named]) == sorted(whole_command().commands)
 
 
 @pytest.mark.parametrize(
