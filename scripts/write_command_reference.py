@@ -32,9 +32,7 @@ def reference() -> dict[str, str]:
 
 
 def _below(command: Any) -> dict[str, Any]:
-    return {
-        name: each for name, each in getattr(command, "commands", {}).items() if not each.hidden
-    }
+    return dict(getattr(command, "commands", {}))
 
 
 def _overview(top: Any) -> Iterator[str]:

@@ -52,7 +52,7 @@ def test_the_help_fits_on_a_screen_and_names_every_command(fusion, monkeypatch, 
     assert re.findall(r"'fusion (\w+)", text) == ["demo", "up"]
     described = re.findall(r"│ ([a-z]+)  ", text)
     assert (described[:2], len(described)) == (["demo", "up"], 14)
-    named = " ".join(re.findall(r"^ [A-Z][a-z ]+:  +(.*)", text, re.M)).split()
+    named = " ".join(re.findall(r": (.*)", text.rpartition("╯")[2])).split()
     assert sorted([*described, *named]) == sorted(whole_command().commands)
 
 
