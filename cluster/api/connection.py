@@ -234,5 +234,5 @@ class SiteDirectory(ABC):
 def only[Result](found: Sequence[Result], what: str, name: str) -> Result:
     """Return the only element of ``found``. Raises ``NotFound`` where it is empty."""
     if not found:
-        raise NotFound(f"there is no {what} {name}")
+        raise NotFound(f"{what} {name!r} not found")
     return found[0]

@@ -42,7 +42,7 @@ class Urns:
         if parts[0] in ("urn", "service") and parts[1:3] == ["sites", self.site_id]:
             # The URI of a folder has another word than its URN.
             return tuple("folders" if part == "folder" else part for part in parts[3:])
-        raise not_found(f"there is no object {written}")
+        raise not_found(f"object {written!r} not found")
 
     def identity(self, written: str, kind: str) -> str:
         """Return the identity in the URN or URI of an object of ``kind``, such as ``hosts``."""

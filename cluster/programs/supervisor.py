@@ -129,7 +129,7 @@ class Supervisor:
             hint = suggestion(
                 vm, self.guests, f"VMs with programs: {', '.join(self.guests) or 'none'}"
             )
-            raise NotFound(f"there is no VM {vm!r} with a program; {hint}")
+            raise NotFound(f"VM {vm!r} not found among those with a program; {hint}")
         return self.guests[vm]
 
     def guest_of(self, number: int, name: str) -> Guest | None:

@@ -35,7 +35,7 @@ def _copy(source: Any, target: Any, path: Sequence[str]) -> None:
     name, *rest = path
     field = source.DESCRIPTOR.fields_by_name.get(name)
     if field is None:
-        raise InvalidInput(f"mask: there is no field {name!r}; remove it")
+        raise InvalidInput(f"mask: field {name!r} not found; remove it")
     if rest:
         _copy(getattr(source, name), getattr(target, name), rest)
         return

@@ -8,6 +8,7 @@ order, or a state that passes by itself, is a plain string.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from enum import StrEnum
 
@@ -106,6 +107,16 @@ def caused_by(text: str, *causes: str | Exception) -> str:
     if ObstacleKind.ROOM in kinds:
         return LackOfRoom(text)
     return blocked_by(kinds[0], text) if kinds else text
+
+
+def about(name: str, reason: str, opening: str = "", otherwise: str = "") -> str:
+    """Return ``reason`` after an ``opening`` with the subject's ``name``, by default just the name.
+
+    A reason that already names the subject follows ``otherwise`` instead, or stands alone.
+    """
+    is_named = re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", reason)
+    start = otherwise if is_named else opening or name
+    return caused_by(f"{start}: {reason}", reason) if start else reason
 
 
 def explain_room_once[Subject](reasons: Iterable[tuple[Subject, str]]) -> list[tuple[Subject, str]]:

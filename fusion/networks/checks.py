@@ -191,4 +191,5 @@ def unknown(field: str, noun: str, written: str, names: Iterable[str]) -> Violat
     names = [name for name in names if name != GATEWAY]
     close = closest(written, names)
     hint = f"did you mean {close}?" if close else f"available: {', '.join(names)}"
-    return Violation(field, f"{written!r} is not a {noun}; {hint if names else 'none are defined'}")
+    hint = hint if names else "none are defined"
+    return Violation(field, f"{noun} {written!r} not found; {hint}")

@@ -37,7 +37,7 @@ def switch_violations(
         if nics and nic not in nics:
             close = closest(nic, nics)
             hint = f"did you mean {close}?" if close else f"available: {', '.join(nics)}"
-            yield Violation("uplinks", f"{nic!r} is not a NIC on any host; {hint}")
+            yield Violation("uplinks", f"NIC {nic!r} not found on any host; {hint}")
         elif nic in taken:
             yield Violation(
                 "uplinks",

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from fusion.base.names import some_of
-from fusion.base.reasons import LackOfRoom, Reason, caused_by
+from fusion.base.reasons import LackOfRoom, Reason, about, caused_by
 from fusion.units import format_count
 
 #: Obstacles that a refusal names at most.
@@ -59,7 +59,7 @@ def obstacles_of(host: str, reasons: Mapping[str, str]) -> list[Obstacle]:
         summary = f"has {format_count(len(vms), 'VM')} {brief}"
         remedies = (remedy,) if remedy else ()
         if len(vms) == 1:
-            text = f"VM {vms[0]} cannot leave {host}: {reasons[vms[0]]}"
+            text = about(vms[0], reasons[vms[0]], f"VM {vms[0]} cannot leave {host}")
         else:
             text = "; ".join((f"{host} {summary}: {some_of(vms)}", *remedies))
         reason = caused_by(text, *(reasons[vm] for vm in vms))
@@ -85,9 +85,9 @@ def _lack_of_room(host: str, crowded: Mapping[str, Sequence[Shortage]]) -> Obsta
     return Obstacle(vms, LackOfRoom(text), summary, tuple(remedies))
 
 
-def why_not_empty(host: str, reasons: Mapping[str, str]) -> str:
-    """Return the obstacles of ``host`` as one text; of many, the first ones and their number."""
-    obstacles = obstacles_of(host, reasons)
+def why_not_empty(reasons: Mapping[str, str]) -> str:
+    """Return the obstacles of a host that was just named; of many, the first ones and a count."""
+    obstacles = obstacles_of("it", reasons)
     named = [obstacle.reason for obstacle in obstacles[:NAMED]]
     if len(obstacles) > NAMED:
         named.append(f"and {len(obstacles) - NAMED} more")

@@ -53,7 +53,7 @@ class Members:
             )
         close = closest(written, names)
         hint = f"did you mean {close}?" if close else f"specify one of its {noun}s"
-        return f"{written!r} is not a {noun} in cluster {self.name}; {hint}"
+        return f"{noun} {written!r} not found in cluster {self.name}; {hint}"
 
 
 def rule_violations(rule: Rule, members: Members) -> Iterator[Violation]:

@@ -43,7 +43,9 @@ def parse_published(
         new = Published(int(found[1]), found[2], int(found[3]))
         if new.vm not in vms:
             hint = suggestion(new.vm, vms, f"VMs with programs: {', '.join(vms) or 'none'}")
-            raise InvalidInput(f"{place}: there is no VM {new.vm!r} with a program; {hint}")
+            raise InvalidInput(
+                f"{place}: VM {new.vm!r} not found among those with a program; {hint}"
+            )
         if new.port and any(new.port == other.port for other in ports):
             raise InvalidInput(f"{place}: port {new.port} is specified twice; choose another")
         ports.append(new)

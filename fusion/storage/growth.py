@@ -61,7 +61,7 @@ def datastore_of(array: ArraySpec, name: str) -> DatastoreSpec:
     for datastore in array.datastores:
         if datastore.name == name:
             return datastore
-    raise NotFound(f"array {array.name} has no datastore {name!r}")
+    raise NotFound(f"datastore {name!r} not found on array {array.name}")
 
 
 def users_of(array: ArraySpec) -> dict[str, str]:
@@ -125,7 +125,7 @@ def _free_bytes(array: ArraySpec, devices: tuple[str, ...]) -> int:
     for place, name in enumerate(devices):
         if name not in sizes:
             raise InvalidInput(
-                f"device: array {array.name} has no device {name[:64]!r}, and a datastore's "
+                f"device: {name[:64]!r} not found on array {array.name}, and a datastore's "
                 f"devices must all be on one array; {hint}"
             )
         if name in users:

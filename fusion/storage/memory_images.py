@@ -80,7 +80,7 @@ class MemoryImages:
         """Return an image. Raises ``NotFound``."""
         image = self.of_vm(key.vm_number).get(key)
         if image is None:
-            raise NotFound(f"there is no {key} here")
+            raise NotFound(f"{key} not found here")
         return image
 
     def restore(self, key: MemoryImageKey, image: MemoryImage) -> None:

@@ -50,7 +50,7 @@ class VolumeSnapshots:
         for layer in self._snapshots.of_volume(volume.id):
             if layer.snapshot == snapshot:
                 return layer
-        raise NotFound(f"volume {volume.id} has no snapshot {snapshot} here")
+        raise NotFound(f"snapshot {snapshot} of volume {volume.id} not found here")
 
     def take(self, volume: Volume, snapshot: int) -> Changes:
         """Freeze a volume. Raises ``InvalidInput``, or ``Refused`` for an earlier number."""

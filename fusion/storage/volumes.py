@@ -165,7 +165,7 @@ class Volumes:
         """Return a datastore. Raises ``InvalidInput``."""
         if name not in self._datastore:
             raise InvalidInput(
-                f"array {self._array} has no datastore {name!r}; it has "
+                f"datastore {name!r} not found on array {self._array}; it has "
                 f"{', '.join(self._datastore)}"
             )
         return self._datastore[name]
@@ -218,7 +218,7 @@ class Volumes:
         except KeyError:
             if shared := self.get(vm_number, index):
                 return shared
-            absent = f"array {self._array} has no volume {index} of VM {vm_id(vm_number)}"
+            absent = f"volume {index} of VM {vm_id(vm_number)} not found on array {self._array}"
             raise NotFound(absent) from None
 
     def create(self, vm_number: int, disks: Sequence[Disk]) -> list[Disk]:
@@ -346,7 +346,7 @@ class Volumes:
         Raises ``NotFound``.
         """
         if datastore not in self._datastore:
-            raise NotFound(f"array {self._array} has no datastore {datastore!r}")
+            raise NotFound(f"datastore {datastore!r} not found on array {self._array}")
         self._datastore[datastore].fill(share)
 
     def use(self, names: Sequence[str] = ()) -> tuple[DatastoreUse, ...]:

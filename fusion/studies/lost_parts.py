@@ -89,7 +89,7 @@ def _parts_of(written: str, datacenter: Datacenter) -> list[LostPart]:
     matching = [parts[each] for each in HostNames(hosts).among(parts).select(name)]
     if not matching:
         first = ", ".join(list(parts)[:3])
-        raise InvalidInput(f"{written}: no such {kind}; try {first}, for example")
+        raise InvalidInput(f"{written}: {kind} {name!r} not found; try {first}, for example")
     return [replace(_joined(matching), name=written)] if WILDCARD.search(name) else matching
 
 

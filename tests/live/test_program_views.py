@@ -130,10 +130,10 @@ def test_a_command_has_the_streams_folder_and_variables_of_its_caller(
 
 def test_refusals_name_their_cause(dc: Datacenter, fusion: Fusion) -> None:
     for words, code, sentence in (
-        ("vm exec model -- true", 2, "no VM 'model' with a program"),
+        ("vm exec model -- true", 2, "VM 'model' not found among those with a program"),
         ("exec -- absent --json", 127, "'absent' cannot start in clients: No such file"),
         ("exec ls -l", 2, "put -- before a command that has its own options"),
-        ("vm logs ../events", 2, "no VM '../events' with a program"),
+        ("vm logs ../events", 2, "VM '../events' not found among those with a program"),
     ):
         said = fusion(*words.split())
         assert (said.code, said.out) == (code, "")

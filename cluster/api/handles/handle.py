@@ -125,7 +125,7 @@ class Collection[H: Handle](Driven):
             return row
         close = closest(name, map(self._name_in, rows))
         hint = f"; did you mean {close}?" if close else ""
-        raise NotFound(f"there is no {self._noun} {name!r}{hint}")
+        raise NotFound(f"{self._noun} {name!r} not found{hint}")
 
     def __getitem__(self, name: str | H) -> H:
         if isinstance(name, Handle):

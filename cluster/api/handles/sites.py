@@ -177,7 +177,7 @@ class Sites(Driven):
         name = name.name if isinstance(name, Site) else name
         found = {site.name: site for site in self}
         if values.text(name, "site") not in found:
-            raise NotFound(f"there is no site {name!r}; use {' or '.join(found)}")
+            raise NotFound(f"site {name!r} not found; use {' or '.join(found)}")
         return found[name]
 
     @property

@@ -33,7 +33,7 @@ class SavedState(Handle):
 
     def _row(self) -> Row:
         if not Path(self._key).is_dir():
-            raise NotFound(f"there is no saved state {self._name!r}")
+            raise NotFound(f"saved state {self._name!r} not found")
         from cluster.api.worlds.state_files import state_row
 
         return state_row(Path(self._key)) | {"datacenter": self._driver.name}

@@ -83,7 +83,7 @@ async def thresholds(
     found = [each for each in answer.thresholds if name in (None, each.name)]
     if not found:
         known = ", ".join(each.name for each in answer.thresholds)
-        raise NotFound(f"there is no usage alarm {name!r}; these alarms have thresholds: {known}")
+        raise NotFound(f"usage alarm {name!r} not found; these alarms have thresholds: {known}")
     if not changes:
         return [threshold_row(each) for each in found]
     wanted = found[0]

@@ -44,7 +44,7 @@ def paired_array(arrays: Sequence[ArraySpec], name: str | None) -> ArraySpec:
     named = [array for array in arrays if name in (None, array.name)]
     if name is not None and not named:
         names = format_names([array.name for array in arrays], NAMED)
-        raise NotFound(f"there is no array {name!r}; this datacenter has {names}")
+        raise NotFound(f"array {name!r} not found; available: {names}")
     paired = [array for array in named if array.standby]
     if not paired:
         lacking = "no array has a standby" if name is None else f"array {name} has no standby"

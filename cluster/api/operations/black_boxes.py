@@ -41,7 +41,7 @@ async def black_box(
     if not copies:
         files = connection.deployment.place_of_files
         place = f" from source {source}" if source else f" in {files} or on any component"
-        raise NotFound("; ".join([f"there is no black box of host {host}{place}", *found.missing]))
+        raise NotFound("; ".join([f"black box of host {host!r} not found{place}", *found.missing]))
     chosen = choice.distinct(copies) if everything else choice.latest(copies)
     boxes = [rows.document(copy, last_s) for copy in chosen]
     return {"host": host, "boxes": boxes, "missing": [*found.missing]}
@@ -53,7 +53,7 @@ def _full_name(connection: Connection, written: str) -> str:
     host = HostNames(names).full_name(written)
     if host not in names:
         hint = suggestion(host, names, "see 'fusion host list'")
-        raise NotFound(f"there is no host {host}; {hint}")
+        raise NotFound(f"host {host!r} not found; {hint}")
     return host
 
 

@@ -82,7 +82,7 @@ async def libvirt_addresses(connection: Connection, host: str) -> Row:
     host = HostNames(names).full_name(host)
     if host not in names:
         close = closest(host, names)
-        raise NotFound(f"there is no host {host!r}" + (f"; did you mean {close}?" if close else ""))
+        raise NotFound(f"host {host!r} not found" + (f"; did you mean {close}?" if close else ""))
     places = connection.deployment.libvirt
     if places is None:
         raise Refused(

@@ -122,7 +122,7 @@ async def find_migration(connection: Connection, wanted: str = "") -> vrm.Migrat
         of_vm = await migration_records(connection, wanted)
     except NotFound:
         if wanted.isdecimal():
-            raise NotFound(f"there is no migration {wanted}; see 'fusion migration list'") from None
+            raise NotFound(f"migration {wanted} not found; see 'fusion migration list'") from None
         raise
     if not of_vm:
         raise NotFound(f"VM {wanted} has no migrations; see 'fusion migration list'")

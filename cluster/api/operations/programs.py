@@ -56,7 +56,7 @@ def find_program(programs: Sequence[Row], vm: str) -> Row:
 
 def no_program(vm: str, others: Sequence[str]) -> NotFound:
     hint = suggestion(vm, others, "'fusion status' lists the VMs that have one")
-    return NotFound(f"there is no VM {vm!r} with a program; {hint}")
+    return NotFound(f"VM {vm!r} not found among those with a program; {hint}")
 
 
 def line_row(entry: Entry) -> Row:

@@ -25,7 +25,7 @@ async def find_service(connection: Connection, service: str) -> Row:
             return row
     names = [row["name"] for row in await list_services(connection)]
     hint = suggestion(service, names, "see 'fusion service list'")
-    raise NotFound(f"there is no service {service!r}; {hint}")
+    raise NotFound(f"service {service!r} not found; {hint}")
 
 
 async def find_leader(connection: Connection, service: str) -> Row:

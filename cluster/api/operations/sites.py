@@ -60,8 +60,8 @@ class Sites:
         names = [places[0].group.name for places in groups]
         hint = suggestion(name, names, "see 'fusion site status'")
         if self.silent and not names:
-            raise Unreachable(f"there is no group {name!r}, and {self.silence}")
-        raise NotFound(f"there is no group {name!r}; {hint}")
+            raise Unreachable(f"group {name!r} not found, and {self.silence}")
+        raise NotFound(f"group {name!r} not found; {hint}")
 
     @property
     def silence(self) -> str:

@@ -11,6 +11,7 @@ from cluster.rpc.pauses import paused_s
 from cluster.rpc.v1 import agent_pb2 as agent
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from fusion.base.reasons import about
 
 #: Final states of tasks.
 ENDED = frozenset({"succeeded", "failed", "cancelled"})
@@ -71,7 +72,7 @@ async def until_ended(connection: Connection, task_id: str) -> vrm.Task:
 def failure_of(task: Row) -> str:
     """Return a sentence if a task has failed or was cancelled, and else nothing."""
     if task["status"] == "failed":
-        return f"{task['entity_name']}: {task['reason'] or 'no reason was given'}"
+        return about(task["entity_name"], task["reason"] or "no reason was given")
     if task["status"] == "cancelled":
         return f"{task['entity_name']}: {task['kind']} was cancelled"
     return ""

@@ -20,6 +20,7 @@ from cluster.cli.terminal.migration_figures import (
 )
 from cluster.cli.terminal.options import DatacenterName, Json, WithForecast
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from fusion.base.reasons import about
 from fusion.migration.result import format_ratio
 from fusion.units import format_duration, format_size
 
@@ -78,7 +79,8 @@ def _summary_lines(record: vrm.MigrationRecord) -> list[str]:
         return result_lines(record)
     if record.ended_s >= 0:
         outcome, _, reason = record.outcome.partition(": ")
-        return [f"{vm}: didn't migrate from {source}: {reason or f'the migration was {outcome}'}"]
+        reason = reason or f"the migration was {outcome}"
+        return [about(vm, f"didn't migrate from {source}: {reason}")]
     if record.started_s < 0:
         return [f"{vm}: queued for migration from {source}"]
     migrating = f"{vm}: migrating from {source} to {record.destination}"

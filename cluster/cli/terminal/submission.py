@@ -18,6 +18,7 @@ from cluster.cli.terminal.client import connect
 from cluster.cli.terminal.exits import ExitCode, TasksFailed, exit_code_of, kind_of
 from cluster.cli.terminal.options import DatacenterName, Json, NoWait
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from fusion.base.reasons import about
 from fusion.errors import FusionError, Refused
 
 if TYPE_CHECKING:
@@ -79,7 +80,7 @@ class SubmissionOutcome:
     def failures(self) -> list[str]:
         """A sentence for each request that was refused or whose task did not succeed."""
         failed = [sentence for task in self.tasks if (sentence := failure_of(task_row(task)))]
-        return failed + [f"{name}: {error}" for name, error in self.refused.items()]
+        return failed + [about(name, str(error)) for name, error in self.refused.items()]
 
     def document(self) -> Row:
         row: Row = {"tasks": [task_row(task) for task in self.tasks], **self.details}

@@ -67,7 +67,7 @@ class Accounts:
         wanted = [*roles]
         for role in wanted:
             if role not in self._roles:
-                raise invalid(f"there is no role {role}; choose from {', '.join(self._roles)}")
+                raise invalid(f"role '{role}' not found; choose from {', '.join(self._roles)}")
         return wanted
 
 

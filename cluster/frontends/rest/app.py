@@ -198,7 +198,7 @@ def _authorise(context: Context, route: Route, request: Request, user: str | Non
         raise forbidden(f"{user} doesn't have the {route.right} permission")
     site = request.path_params.get("site", context.urns.site_id)
     if site not in (context.urns.site_id, context.urns.site):  # some clients write the URN here
-        raise not_found(f"there is no site {site}")
+        raise not_found(f"site {site!r} not found")
 
 
 def _record(context: Context, request: Request, response: Response, user: str, code: str) -> None:

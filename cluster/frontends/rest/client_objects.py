@@ -21,5 +21,5 @@ async def find_object(call: Call, *parts: str) -> Labels:
     """Return the labels of a stored object. Raises ``HttpError`` if it does not exist."""
     found = await annotation_of(call, *parts)
     if not found:
-        raise not_found(f"there is no object {call.urns.of(*parts)}")
+        raise not_found(f"object {call.urns.of(*parts)!r} not found")
     return found

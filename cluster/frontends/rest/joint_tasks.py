@@ -39,7 +39,7 @@ def joint_view(call: Call, identity: str, views: Mapping[str, Json]) -> Json:
     """Return a joint task as JSON; ``views`` has its parts."""
     words = identity.split(MARK)
     if len(words) < 3:
-        raise not_found(f"there is no task {identity}")
+        raise not_found(f"task '{identity}' not found")
     kind, *entity = words[:3]
     parts = [views[part] for part in parts_of(identity)]
     refused = [part for part in words[3:] if not part.startswith("t-")]

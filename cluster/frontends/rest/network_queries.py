@@ -79,5 +79,5 @@ async def find_switch(call: Call, *parts: str, name: str = "") -> network_pb2.Ge
     network = await read_network(call, "switches", *parts)
     name = name or call.path["switch"]
     if all(switch.name != name for switch in network.switches):
-        raise not_found(f"there is no switch {name}")
+        raise not_found(f"switch {name!r} not found")
     return network

@@ -23,7 +23,7 @@ async def rule_with_index(call: Call, index: int) -> pb.PlacementRule:
     for rule in await all_rules(call):
         if rule_index(rule.name) == index:
             return rule
-    raise not_found(f"drsRuleIndex: there is no rule {index}")
+    raise not_found(f"drsRuleIndex: rule {index} not found")
 
 
 def is_in(name: str, patterns: Iterable[str]) -> bool:

@@ -75,4 +75,4 @@ async def find_unit(call: Call, urn: str) -> Unit:
     for unit in await all_units(call):
         if unit.identity == identity:
             return unit
-    raise not_found(f"there is no storage unit {identity}")
+    raise not_found(f"storage unit '{identity}' not found")

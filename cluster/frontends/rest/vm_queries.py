@@ -91,7 +91,7 @@ async def find_template(call: Call, identity: str) -> clones_pb2.Template | None
         for template in await all_templates(call, only):
             if template_id(template) == identity:
                 return template
-    raise not_found(f"there is no VM or template {identity}")
+    raise not_found(f"VM or template '{identity}' not found")
 
 
 async def vm_views(

@@ -45,7 +45,7 @@ async def find_volume(
     """
     wanted = call.path["volume"] if identity is None else identity
     request = volumes_pb2.ListVolumesQuery(volumes=[wanted], without_use=not use)
-    missing = HttpError(404, MISSING, f"there is no volume {wanted}")
+    missing = HttpError(404, MISSING, f"volume '{wanted}' not found")
     try:
         (found,) = (await call.ask(call.stub(VolumesStub).ListVolumes, request)).volumes
     except grpc.aio.AioRpcError as failure:

@@ -123,6 +123,6 @@ def silence_of(machines: list[str]) -> str:
 def _sharing(run: RunState, name: str) -> frozenset[str]:
     addresses = run.addresses
     if name not in addresses:
-        raise NotFound(f"this datacenter has no component called {name}")
+        raise NotFound(f"component {name!r} not found in this datacenter")
     same = (each for each, where in addresses.items() if where == addresses[name])
     return frozenset((*same, *run.nodes.get(name, ())))

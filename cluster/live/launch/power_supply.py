@@ -189,14 +189,14 @@ class PowerSupply:
     def check_present(self, host: str) -> None:
         """Raise ``NotFound`` if ``host`` was removed."""
         if host in self._removed:
-            raise NotFound(f"there is no host {host!r} to power on or off")
+            raise NotFound(f"host {host!r} not found")
 
     def _slot(self, host: str) -> _Slot:
         if self._closed:
             raise Refused("the datacenter is being shut down")
         slot = self._slots.get(host)
         if slot is None:
-            raise NotFound(f"there is no host {host!r} to power on or off")
+            raise NotFound(f"host {host!r} not found")
         return slot
 
     async def _still_on(self, slot: _Slot, host: str) -> bool:

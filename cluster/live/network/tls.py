@@ -97,6 +97,6 @@ def from_environment() -> Tls:
             )
         if not Path(path).is_file():
             check_accessible(Path(path))
-            raise Refused(f"{variable}: there is no file {path}")
+            raise Refused(f"{variable}: file '{path}' not found")
         paths.append(path)
     return Tls(*paths)

@@ -208,7 +208,7 @@ def _read(folder: Path) -> ResumeOrigin:
     """Return the saved state or the run in ``folder``. Raises ``FusionError``."""
     if not folder.is_dir():
         check_accessible(folder)
-        raise NotFound(f"--state: there is no folder {folder}")
+        raise NotFound(f"--state: folder '{folder}' not found")
     if not is_run(folder) or (folder / MANIFEST).exists():
         state = read_state(folder)
         return ResumeOrigin(folder, state.datacenter, state.manifest.launch, state)

@@ -36,7 +36,7 @@ class Cabling:
         """Return the ``ip:port`` of ``name``. Raises ``NotFound``."""
         address = self.addresses.get(name)
         if address is None:
-            raise NotFound(f"this datacenter has no component called {name}")
+            raise NotFound(f"component {name!r} not found in this datacenter")
         return address
 
     def has(self, address: str) -> bool:

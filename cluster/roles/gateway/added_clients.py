@@ -66,7 +66,7 @@ class AddedClients:
         """End the clients with these ``rows``. Raises ``NotFound`` if one was never added."""
         for row in rows:
             if row not in self._clients:
-                raise NotFound(f"there is no added client with number {row}")
+                raise NotFound(f"added client {row} not found")
         for row in rows:
             if self._until_s.pop(row, None) is not None:
                 self._clients[row].end()

@@ -107,7 +107,7 @@ class ContentService(transfers_pb2_grpc.VolumeContentsServicer):
         for layer in snapshots.find(vm_number, snapshot):
             if snapshots.index_of(layer) == index:
                 return layer
-        raise NotFound(f"snapshot {snapshot} of VM {vm_id(vm_number)} has no volume {index} here")
+        raise NotFound(f"volume {index} not found in snapshot {snapshot} of VM {vm_id(vm_number)}")
 
     @unary
     async def WriteBlocks(self, request: storage_pb2.WriteRequest) -> storage_pb2.WriteReply:

@@ -102,7 +102,7 @@ class Fabric:
             self.line.check_name(name)
             return
         if self._names is not None and name not in self._names:
-            raise NotFound(f"this datacenter has no component called {name}")
+            raise NotFound(f"component {name!r} not found in this datacenter")
 
     def identity(self, node: str, plane: str, peer: str = "") -> Identity:
         """Return the metadata of calls from ``node``; none where it is no party, as an operator."""

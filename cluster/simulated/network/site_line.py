@@ -63,7 +63,7 @@ class SiteLine:
         """Raise ``NotFound`` where ``peer`` is no party of one of the sites."""
         party, _, site = peer.partition(SITE_MARK)
         if site not in self._sites:
-            raise NotFound(f"there is no site called {site}")
+            raise NotFound(f"site {site!r} not found")
         self._sites[site].check_name(party)
 
     def route(self, source_site: str, source: str, peer: str) -> Route:

@@ -97,7 +97,7 @@ class ArrayAnswers:
         for name in names:
             if all(each.name != name for each in answer.datastores):
                 known = ", ".join(catalog.array_of) or "none"
-                text = f"there is no datastore {name!r}; available: {known}"
+                text = f"datastore {name!r} not found; available: {known}"
                 raise failure(grpc.StatusCode.NOT_FOUND, text)
         return answer
 

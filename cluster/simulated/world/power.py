@@ -142,13 +142,13 @@ class SimulatedPowerSupply:
     def check_present(self, host: str) -> None:
         """Raise ``NotFound`` unless ``host`` exists, and was not removed."""
         if host not in self._present:
-            raise NotFound(f"there is no host {host}")
+            raise NotFound(f"host {host!r} not found")
 
     def chassis(self, host: str) -> Chassis:
         """Return the chassis of ``host``. Raises ``NotFound``."""
         chassis = self._chassis.get(host)
         if chassis is None:
-            raise NotFound(f"there is no host {host}")
+            raise NotFound(f"host {host!r} not found")
         return chassis
 
     def living_agents(self) -> list[Agent]:

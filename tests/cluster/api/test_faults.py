@@ -139,7 +139,7 @@ def test_reading_leaves_no_trace(dc: Datacenter) -> None:
         (["host_crash"], {}, "targets: host_crash needs a target; specify the host"),
         (["host_crash", []], {}, "targets: host_crash needs a target"),
         (["host_crash", 1], {}, "targets: 1 is not a name"),
-        (["host_crash", "cna-1", "cna-9"], {}, "no host named"),
+        (["host_crash", "cna-1", "cna-9"], {}, "host 'cna-9' not found"),
         (["host_crash", "cna-1"], {"loss": 0.5}, "host_crash doesn't accept loss; remove it"),
         (["host_crash", "cna-1"], {"duration": True}, "duration: "),
         (["host_crash", "cna-1"], {"duration": 0}, "duration: must be above 0"),
@@ -167,7 +167,7 @@ def test_foreign_handles_and_closed_datacenters_are_refused(dc: Datacenter) -> N
     with Datacenter.simulate(SMALL) as other:
         with pytest.raises(FusionError, match="another datacenter"):
             dc.fault("host_crash", other.hosts["cna-1"])
-        with pytest.raises(NotFound, match="there is no active fault 'fault-1'"):
+        with pytest.raises(NotFound, match="active fault 'fault-1' not found"):
             other.faults["fault-1"]
         fault = other.fault("vrm_hang")
     with pytest.raises(Closed):

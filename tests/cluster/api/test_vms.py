@@ -333,7 +333,7 @@ def test_the_vrm_refuses_with_its_sentence(dc: Datacenter, vm: Vm) -> None:
         vm.delete()
     with pytest.raises(NotFound, match="host 'cna-9' not found"):
         vm.migrate("cna-9")
-    with pytest.raises(NotFound, match="there is no snapshot 'first'"):
+    with pytest.raises(NotFound, match="snapshot 'first' not found"):
         vm.snapshots["first"]
     with pytest.raises(InvalidInput, match="count: must be from 1 to 1000, not 0"):
         vm.clone("copy", count=0)

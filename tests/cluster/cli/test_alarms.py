@@ -101,7 +101,7 @@ def test_thresholds_are_changed_one_by_one(fusion: Fusion) -> None:
         ("clear 1 --all", "SERIAL: specify one or more alarms, or use --all"),
         ("list --level high", "--level: 'high' is not one of critical, major, minor, warning"),
         ("threshold --major 80", "ALARM: specify the alarm"),
-        ("threshold host.dead --major 80", "there is no usage alarm 'host.dead'"),
+        ("threshold host.dead --major 80", "usage alarm 'host.dead' not found"),
         ("threshold host.cpu-usage --major lots", "--major: 'lots' is not a percentage"),
         (
             "threshold host.cpu-usage --major 101",

@@ -23,7 +23,7 @@ def test_a_name_is_needed_only_among_several_pairs() -> None:
         ((ONE, TWO), None, InvalidInput, "have a standby; specify one of them"),
         ((ONE, SINGLE), "single", Refused, "array single has no standby; add"),
         ((SINGLE,), None, Refused, "no array has a standby; add"),
-        ((ONE,), "one-a", NotFound, "there is no array 'one-a'; this datacenter has one"),
+        ((ONE,), "one-a", NotFound, "array 'one-a' not found; available: one"),
     ],
 )
 def test_other_choices_are_refused(

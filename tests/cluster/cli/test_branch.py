@@ -100,9 +100,9 @@ def test_problems_of_a_branch_are_its_result() -> None:
             "--until: the recorded run ends at 20s; choose",
         ),
         ("--until soon --then|stop web-01", "--until: 'soon' is not a duration"),
-        ("--until 5s --then|stop web-1", "no VM named 'web-1'; did you mean web-01?"),
+        ("--until 5s --then|stop web-1", "VM 'web-1' not found; did you mean web-01?"),
         ("--until 5s --then|", "a branch needs a change"),
-        ("--without|host_crash cna-01", "there is no host_crash on cna-01 in this run"),
+        ("--without|host_crash cna-01", "fault 'host_crash on cna-01' not found in this run"),
     ],
 )
 def test_mistakes_are_refused_at_once(

@@ -219,7 +219,7 @@ def test_where_one_of_several_is_refused_the_others_are_carried_out(
     assert said.code == 1
     assert [task["status"] for task in said.document["tasks"]] == ["succeeded"]
     assert [refusal["vm"] for refusal in said.document["refused"]] == ["web-01"]
-    assert "1 of 2 requests failed: web-01:" in said.err
+    assert "1 of 2 requests failed: can't start VM web-01 " in said.err
 
 
 def test_where_all_of_several_are_refused_nothing_was_changed(

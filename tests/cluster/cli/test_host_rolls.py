@@ -76,7 +76,8 @@ def test_a_dry_run_names_the_vms_that_block_it(dc, fusion):
     assert fusion(*ROLL, "h*", "--dry-run").code == 0
     dc.drs.rules.add("licence", vms="web", must_run_on="h2")
     answer = fusion(*ROLL, "h*", "--dry-run")
-    assert (answer.code, rows(answer.out)["obstacle:"][:2]) == (2, ["VM", "web"])
+    assert (answer.code, answer.out.count("VM web")) == (2, 1)
+    assert "can take VM web" in " ".join(rows(answer.out)["obstacle:"])
     assert fusion(*ROLL, "h1", "--dry-run", "--json").document["plans"][0]["passed"]
     for words in (["h*"], ["x*"], ["h1", "--work", "soon"]):
         assert fusion(*ROLL, *words).code == 2

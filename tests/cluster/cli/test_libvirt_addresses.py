@@ -40,7 +40,7 @@ def test_address_of_a_host_without_the_vrm(run: RunState, fusion: Fusion) -> Non
 @pytest.mark.parametrize(
     ("host", "said"),
     [
-        ("cna-1", "there is no host 'cna-1'; did you mean cna-01?"),
+        ("cna-1", "host 'cna-1' not found; did you mean cna-01?"),
         ("cna-01", "the hosts in demo don't serve the libvirt API; launch it with 'fusion up"),
     ],
 )

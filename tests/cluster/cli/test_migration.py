@@ -146,7 +146,7 @@ def test_show_takes_a_number_or_a_vm(served, fusion, wanted, number):
 @pytest.mark.parametrize(
     ("wanted", "sentence"),
     [
-        ("7", "there is no migration 7"),
+        ("7", "migration 7 not found"),
         ("web-02", "VM web-02 has no migrations"),
         ("web-9", "VM web-9 not found"),
     ],

@@ -125,7 +125,10 @@ def test_security_groups_change_until_they_are_removed(fusion: Fusion) -> None:
             ("security-group", "set", "web", "--rule", "tcp 0 from any"),
             "ports must be from 1 to 65535",
         ),
-        (("security-group", "set", "web", "--rule", "tcp from dbs"), "'dbs' is not a security"),
+        (
+            ("security-group", "set", "web", "--rule", "tcp from dbs"),
+            "security group 'dbs' not found",
+        ),
         (("port", "down", "wb-1"), "port or VM 'wb-1' not found; did you mean web-1?"),
         (("trace", "web-1", "db"), "specify the destination port"),
         (("trace", "web-1", "web-1.0", "--port", "1"), "is both source and destination"),

@@ -73,7 +73,7 @@ def test_rules_are_disabled_enabled_and_removed(fusion: Fusion) -> None:
 def test_options_for_hosts_can_be_repeated(fusion: Fusion) -> None:
     hosts = ("--must-not-run-on", "production-1", "--must-not-run-on", "nothing")
     said = fusion("drs", "rule", "add", "licence", "--vms", "db-1", *hosts)
-    assert (said.code, "'nothing' is not a host in cluster production" in said.err) == (2, True)
+    assert (said.code, "host 'nothing' not found in cluster production" in said.err) == (2, True)
     row = fusion("drs", "rule", "add", "licence", "--vms", "db-1", *hosts[:2], "--json").document
     assert (row["kind"], row["strength"], row["hosts"]) == (
         *("vms-to-hosts", "must-not"),

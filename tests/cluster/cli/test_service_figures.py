@@ -70,8 +70,8 @@ def test_a_dead_application_does_not_hide_that_the_database_is_down(
 @pytest.mark.parametrize(
     ("condition", "words"),
     [
-        ("service_lost_s of shp <= 1s", "no service has that name; did you mean shop?"),
-        ("service_lost_s of db* <= 1s", "no service has that name; available: shop, site"),
+        ("service_lost_s of shp <= 1s", "service not found; did you mean shop?"),
+        ("service_lost_s of db* <= 1s", "service not found; available: shop, site"),
         ("service_up_share >= 1", "is measured repeatedly"),
     ],
 )

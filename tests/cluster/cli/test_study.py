@@ -115,7 +115,7 @@ def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion)
     ("options", "why"),
     [
         (["--lose", "host"], "'host' is not a valid part"),
-        (["--lose", "host:h-9"], "no such host; try h-1, h-2, h-3, for example"),
+        (["--lose", "host:h-9"], "host 'h-9' not found; try h-1, h-2, h-3, for example"),
         (["--lose", "rack:any+rack:any+rack:any"], "doesn't have that many"),
         (["--lose", "rack:r1", "--policy", "static"], "can't be used with --lose"),
         (["--question", "cost"], "'cost' is unknown; use one of fewest-hosts"),

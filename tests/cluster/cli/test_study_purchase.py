@@ -68,7 +68,7 @@ def test_vms_that_are_too_large_for_new_hosts(ask) -> None:
         (["--buy={cores: 2, mhz: 2600}"], "memory: missing"),
         (["--buy={cores: 2, mhz: 2600, memory: lots}"], "memory: "),
         ([f"--buy={KIND}, count: 3"], "cluster: missing; specify one of a, b, empty"),
-        ([f"--buy={KIND}, count: 3, cluster: c"], "'c' is not a cluster in this file"),
+        ([f"--buy={KIND}, count: 3, cluster: c"], "cluster 'c' not found in this file"),
         ([f"--buy={KIND}, cluster: a"], "remove cluster"),
         ([f"--buy={KIND}, start: false"], "remove start"),
         ([f"--buy={KIND}", "--question=headroom"], "it only works with --question fewest-hosts"),

@@ -92,7 +92,7 @@ def test_a_cable_is_cut_both_ways_on_all_planes_and_for_good() -> None:
     ):
         fault = Fault(FaultKind.PARTITION, 0.0, 60.0, ("cna-03",), parameters)
         assert CABLING.isolated_by(fault) == frozenset()
-    with pytest.raises(NotFound, match="this datacenter has no component called cna-09"):
+    with pytest.raises(NotFound, match="component 'cna-09' not found"):
         CABLING.address_of("cna-09")
 
 

@@ -163,7 +163,7 @@ def test_nothing_is_left_of_a_fault_that_cannot_begin(run: RunState) -> None:
     async def play(injector: LiveInjector) -> None:
         with pytest.raises(Refused, match="cna-02 has no running process"):
             await injector.inject(Fault(FaultKind.HOST_HANG, 0.0, 1.0, ("cna-01", "cna-02")))
-        with pytest.raises(NotFound, match="called cna-99"):
+        with pytest.raises(NotFound, match="component 'cna-99' not found"):
             await injector.inject(Fault(FaultKind.HOST_HANG, 0.0, 1.0, ("cna-99",)))
         assert injector.under_way() == []
 

@@ -233,5 +233,5 @@ def test_missing_certificates_are_named(monkeypatch: pytest.MonkeyPatch, tmp_pat
     with pytest.raises(Refused, match="FUSION_TLS_CA is not set"):
         from_environment()
     monkeypatch.setenv("FUSION_TLS_CA", str(tmp_path / "ca.pem"))
-    with pytest.raises(Refused, match=r"FUSION_TLS_CA: there is no file .*ca.pem"):
+    with pytest.raises(Refused, match=r"FUSION_TLS_CA: file .*ca.pem' not found"):
         from_environment()

@@ -295,7 +295,7 @@ def test_a_missing_policy_is_refused(tmp_path: Path) -> None:
         ("demo", "", {}, "no earlier run and no saved state of demo"),
         ("small", "bsae", {}, "did you mean base"),
         ("small", "a b", {}, "not a valid state name"),
-        ("small", "./nowhere", {}, "no folder"),
+        ("small", "./nowhere", {}, "folder .*nowhere' not found"),
         ("other", "home/small/states/base", {}, "datacenter small, not to other"),
         ("small", "", {"policy_option": "a.py:A"}, "--policy: a datacenter can't be changed"),
         ("small", "", {"second_site": True}, "--second-site: a datacenter can't be changed"),

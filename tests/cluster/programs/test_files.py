@@ -49,7 +49,7 @@ def probe(**given):
         (keys(RUN | {"files": {"../a": "b"}}), "not a path inside DATA"),
         (probe(run=["echo", "${VM}"]), "'${VM}' is not defined"),
         (probe(tcp="db-1"), "not a VM and port"),
-        (probe(tcp="db-3:1"), "'db-3' is not a VM with a program"),
+        (probe(tcp="db-3:1"), "VM 'db-3' not found among those with a program"),
         (probe(http="https://db-1/"), "not a plain HTTP URL"),
         (probe(tcp="db-1:1", every="1ms"), "too often"),
         (keys(probes=[{"name": "p", "tcp": "db-1:1"}] * 2), "already used by probes[0]"),
@@ -107,7 +107,7 @@ def test_refusals_before_anything_starts(start, file, options, refusal):
     [
         (["db-1:5432"], "is not in the form PORT=VM:PORT"),
         (["70000=db-1:1"], "is not in the form PORT=VM:PORT"),
-        (["1=db-3:1"], "no VM 'db-3' with a program"),
+        (["1=db-3:1"], "VM 'db-3' not found among those with a program"),
         (["5=db-1:1", "5=db-2:1"], "port 5 is specified twice"),
     ],
 )

@@ -27,8 +27,11 @@ CONFIG = NetworkConfig(
     [
         ([], []),
         ([Vnic("", port_group="lab"), Vnic("", port_group="lab", address="10.0.0.2")], []),
-        ([Vnic("", port_group="lob")], ["nics[0].port_group: 'lob' is not a port group"]),
-        ([Vnic("", security_groups=("web",))], ["nics[0].security_groups: 'web' is not a"]),
+        ([Vnic("", port_group="lob")], ["nics[0].port_group: port group 'lob' not found"]),
+        (
+            [Vnic("", security_groups=("web",))],
+            ["nics[0].security_groups: security group 'web' not"],
+        ),
         ([Vnic("", address="10.0.0.2")], ["nics[0].address: port group default has no subnet"]),
         ([Vnic("", port_group="lab", address="10.0.0.1")], ["nics[0].address: 10.0.0.1 is res"]),
         (

@@ -55,7 +55,7 @@ def test_sizes_after_changes(changes, differences):
         ((EXPAND, "gold", ("lun-2", "lun-2")), InvalidInput, "twice"),
         ((CREATE, "gold", ("lun-2",)), Refused, "already"),
         ((CREATE, "new", (), 5), InvalidInput, "too small"),
-        ((DELETE, "none"), NotFound, "no datastore"),
+        ((DELETE, "none"), NotFound, "datastore 'none' not found"),
     ],
 )
 def test_refusals(change, error, words):

@@ -222,7 +222,7 @@ def test_dropped_numbers_are_refused_until_the_epoch_rises() -> None:
     snapshots.drop(1, 7)  # overtakes the request to take it
     with pytest.raises(Refused, match="snapshot 7 of VM i-00000001 was dropped; use a new number"):
         snapshots.take(1, 7)
-    with pytest.raises(NotFound, match="VM i-00000001 has no snapshot 7 here"):
+    with pytest.raises(NotFound, match="snapshot 7 of VM i-00000001 not found here"):
         snapshots.revert(1, 7)
     snapshots.take(1, 8)
     assert snapshots.forget_dropped([1, 2]) == [1]
@@ -247,7 +247,7 @@ def test_clones_protect_their_image() -> None:
     with pytest.raises(Refused, match="volume 0 of VM i-00000004 already exists"):
         snapshots.clone([5, 4], image, linked=True)
     assert 5 not in volumes
-    with pytest.raises(InvalidInput, match="no datastore 'ds-9'"):
+    with pytest.raises(InvalidInput, match="datastore 'ds-9' not found"):
         snapshots.clone([5], image, datastore="ds-9", linked=True)
     with pytest.raises(InvalidInput, match="a block of 0 bytes cannot be written"):
         volumes.find(2, 0).write({0: 0})

@@ -73,7 +73,7 @@ def test_a_datastore_without_space_is_not_overcommitted_for_that() -> None:
         (
             [thin(GIB), thick(GIB, 1, "ds-9")],
             InvalidInput,
-            "no datastore 'ds-9'; it has ds-1, ds-2",
+            "datastore 'ds-9' not found on array san-1; it has ds-1, ds-2",
         ),
         ([thin(GIB), thin(0, 1)], InvalidInput, "a volume of 0 bytes"),
         ([thin(GIB), thin(1 << 63, 1)], InvalidInput, "can't create a volume"),
@@ -126,7 +126,7 @@ def test_a_write_that_cannot_be_leaves_nothing() -> None:
         array.find(1, 0).write({4 * KIB: 1, 12 * KIB + 1: 4 * KIB})
     with pytest.raises(DatastoreFull, match="ds-1 is full: 4 KiB of 8 KiB is free, but 8 KiB is"):
         array.find(1, 0).write({4 * KIB: 4 * KIB, 8 * KIB: 4 * KIB})
-    with pytest.raises(NotFound, match="array san-1 has no volume 1 of VM i-00000001"):
+    with pytest.raises(NotFound, match="volume 1 of VM i-00000001 not found on array san-1"):
         array.find(1, 1).write({0: 1})
     assert array.find(1, 0).blocks == {0: 4 * KIB}
     assert used(array)[0] == 4 * KIB
@@ -231,5 +231,5 @@ def test_a_ballast_takes_the_place_of_another_and_nothing_where_it_is_fuller_alr
     for share, allocated in ((0.8, 8), (1.0, 10), (0.5, 6), (0.0, 6)):
         array.fill("ds-1", share)
         assert used(array)[0] == allocated * GIB
-    with pytest.raises(NotFound, match="no datastore 'ds-9'"):
+    with pytest.raises(NotFound, match="datastore 'ds-9' not found"):
         array.fill("ds-9", 1.0)

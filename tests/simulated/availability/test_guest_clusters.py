@@ -329,7 +329,7 @@ def test_a_switch_waits_for_a_slow_array():
     [
         ("failover", "order", "", "guest cluster 'order' not found"),
         ("failover", "orders", "db-1", "db-1 is active, and only a standby can take over"),
-        ("failover", "orders", "web", "'web' is not a member of orders"),
+        ("failover", "orders", "web", "member 'web' not found in orders"),
         ("together", "orders", "", "all members of orders are active"),
     ],
 )

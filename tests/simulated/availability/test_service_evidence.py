@@ -218,7 +218,7 @@ def test_faults_follow_the_leader(experiment):
 
 
 @pytest.mark.parametrize(
-    ("service", "words"), [("shop", "has no leader"), ("db", "no service named 'db'")]
+    ("service", "words"), [("shop", "has no leader"), ("db", "service 'db' not found")]
 )
 def test_a_leader_that_cannot_exist_is_refused(experiment, service, words):
     faults = [{"kind": "reboot", "targets": {"leader_of": service}}]

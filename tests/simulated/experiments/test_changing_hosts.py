@@ -80,7 +80,7 @@ def test_a_host_that_escapes_a_fault_between_all_hosts_is_named(peers, is_named,
 def test_a_fault_cannot_precede_its_host(tmp_path: Path) -> None:
     fault = {"kind": "host_crash", "targets": "h4", "lasts": 2}
     loaded(tmp_path, faults=[fault | {"at": 3}])
-    with pytest.raises(ExperimentFileError, match="no host named 'h4'"):
+    with pytest.raises(ExperimentFileError, match="host 'h4' not found"):
         loaded(tmp_path, faults=[fault | {"at": 2}])
 
 

@@ -88,7 +88,7 @@ def test_an_experiment_gives_commands_shows_them_and_records_them(tmp_path: Path
             "orders[0].do: 'vm stpo' is not a command; did you mean vm stop?",
         ),
         ({"do": "vm set web-1 --memory 3s"}, "orders[0].do: --memory: '3s' is not a size"),
-        ({"do": "vm stop web-9"}, "orders[0].do: no VM named 'web-9'"),
+        ({"do": "vm stop web-9"}, "orders[0].do: VM 'web-9' not found"),
         (
             {"do": "vm stop", "targets": {"count": 9}},
             "orders[0].targets.count: 9 requested, but only 3 match",

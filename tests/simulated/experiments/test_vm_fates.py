@@ -125,5 +125,5 @@ def test_the_gateway_of_users_has_no_process_to_crash_without_clients(tmp_path):
 
 def test_a_pattern_of_no_service_and_no_vm_is_refused(tmp_path):
     file = write_experiment(tmp_path, SERVICE, [CRASH], 20, expectations=["downtime_s of erb < 1m"])
-    with pytest.raises(InvalidInput, match=r"no service or VM has that name; did you mean erp\?"):
+    with pytest.raises(InvalidInput, match=r"service or VM not found; did you mean erp\?"):
         load(file)

@@ -145,9 +145,9 @@ def test_a_stopped_vm_gets_another_network_card(dc: Datacenter) -> None:
     [
         (
             {"port_group": "wb"},
-            "vm.nics[0].port_group: 'wb' is not a port group; did you mean web?",
+            "vm.nics[0].port_group: port group 'wb' not found; did you mean web?",
         ),
-        ({"security_groups": ["db"]}, "vm.nics[0].security_groups: 'db' is not a security group"),
+        ({"security_groups": ["db"]}, "vm.nics[0].security_groups: security group 'db' not found"),
         ({"port_group": "db", "address": "10.0.0.1"}, "vm.nics[0].address: port group db has no"),
         (
             {"port_group": "web", "address": "10.0.10.2"},

@@ -60,10 +60,13 @@ def test_maintenance_and_roll_are_refused_in_the_same_words(dc):
     assert (len(room.vms), pins.vms) == (3, ["pin1", "pin2"])
     assert [it.vm for it in plan.obstacles] == room.vms + pins.vms
     assert sum("memory_overcommit" in it.reason for it in plan.obstacles) == 1
-    for order in (dc.hosts["a1"].enter_maintenance, lambda: dc.hosts.roll_maintenance("a1")):
-        with pytest.raises(Refused) as refusal:
-            order()
-        assert str(refusal.value).endswith(f": {room.reason}; {pins.reason}")
+    words = f"{room.reason}; {pins.reason}"
+    with pytest.raises(Refused) as refusal:
+        dc.hosts.roll_maintenance("a1")
+    assert str(refusal.value).endswith(f": {words}")
+    with pytest.raises(Refused) as refusal:
+        dc.hosts["a1"].enter_maintenance()
+    assert str(refusal.value) == f"host a1 can't be evacuated: {words.replace('a1', 'it')}"
 
 
 def test_an_experiment_takes_a_cluster(tmp_path):

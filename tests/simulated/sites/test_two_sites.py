@@ -80,9 +80,9 @@ def test_no_message_passes_a_line_that_is_cut(world: SimulatedWorld) -> None:
 
 
 def test_a_name_of_another_site_must_exist(world: SimulatedWorld) -> None:
-    with pytest.raises(NotFound, match="no component called cna-09"):
+    with pytest.raises(NotFound, match="component 'cna-09' not found"):
         world.network("vrm").channel(at_site("cna-09", "lyon"))
-    with pytest.raises(NotFound, match="no site called nice"):
+    with pytest.raises(NotFound, match="site 'nice' not found"):
         world.network("vrm").channel(at_site(VRM, "nice"))
 
 

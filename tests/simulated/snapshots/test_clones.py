@@ -195,7 +195,7 @@ def test_impossible_orders_change_nothing() -> None:
         before = there.vms().keys()
         for settings, reason in (
             ({"vm": "wbe"}, "did you mean web?"),
-            ({"snapshot": "s1"}, "has no snapshot 's1'"),
+            ({"snapshot": "s1"}, "snapshot 's1' not found"),
             ({"count": 0}, "must be from 1 to 1000"),
             ({"count": 1001}, "must be from 1 to 1000"),
             ({"name": "web"}, "there is already a VM named web"),

@@ -126,7 +126,7 @@ def test_a_vm_returns_to_the_instant_of_its_snapshot() -> None:
 def test_invalid_orders_change_nothing() -> None:
     with served() as there:
         orders = Orders(there)
-        assert "has no snapshot" in orders.refusal("Restore")
+        assert "not found on VM" in orders.refusal("Restore")
         assert "1 to 100 characters" in orders.refusal("Create", "")
         task = orders.ask("Create")
         assert f"is busy with task {task.id}" in orders.refusal("Create", "s2")

@@ -165,5 +165,5 @@ def test_a_call_to_a_party_that_is_not_there_fails_the_run() -> None:
     facts = datacenter(clients=False, arrays=1, diskless=False)
     with replaced(Announcements, "announce", announced_regardless), site(facts) as place:
         place.ask(lambda: place.vrm.MigrateVm(vrm_pb2.MigrateVmOrder(vm=NAMES[0])))
-        with pytest.raises(RunFailed, match="this datacenter has no component called gateway"):
+        with pytest.raises(RunFailed, match="component 'gateway' not found"):
             place.wait(30.0)

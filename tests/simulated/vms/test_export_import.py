@@ -109,7 +109,7 @@ def test_what_is_missing_here_is_named_with_its_option() -> None:
         problem = error_of(there, file, datastores=datastores("", "ds-9"))
         assert "pass --datastore ds-1=NAME, using one of ds-1, ds-2" in problem
         problem = error_of(there, file, datastores=datastores("ds-5", "ds-2"))
-        assert "the export has no datastore 'ds-5'; it has ds-1" in problem
+        assert "datastore 'ds-5' not found in the export; it has ds-1" in problem
         transfers.take(file, datastores=datastores("ds-1", "ds-2"), pinned_to="cna-02")
         spec = there.vms()["copy"].spec
         assert (spec.volumes[0].array, spec.pinned_to) == ("san-2", "cna-02")

@@ -95,7 +95,7 @@ def test_an_added_fault_may_overlap_one_of_the_schedule() -> None:
 def test_an_added_fault_without_a_target_is_refused() -> None:
     with SimulatedWorld(small_datacenter(), 1) as world:
         course = Course(world, ())
-        with pytest.raises(NotFound, match="there is no host or array cna-99"):
+        with pytest.raises(NotFound, match="host or array 'cna-99' not found"):
             course.faults.add(Fault(FaultKind.HOST_HANG, 0.0, 2.0, ("cna-99",)))
         assert course.faults.healed_at_s == 0.0
 

@@ -499,7 +499,7 @@ def test_names_that_the_world_has_not_are_refused(site: Site) -> None:
         fault(Kind.HOST_CRASH, "h9", 25.0, 30.0),
         fault(Kind.PARTITION, "h0", 25.0, 30.0, LinkCut(peers=("h9",))),
     ):
-        with pytest.raises(NotFound, match="there is no host or array h9"):
+        with pytest.raises(NotFound, match="host or array 'h9' not found"):
             FaultRunner(site.world, (wrong,))
 
 

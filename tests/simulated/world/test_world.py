@@ -140,7 +140,7 @@ def test_hosts_that_the_vrm_was_switching_on_come_without_it(launched: Launched)
 
 
 def test_unknown_hosts_are_told(launched: Launched) -> None:
-    with pytest.raises(NotFound, match="there is no host cna-99"):
+    with pytest.raises(NotFound, match="host 'cna-99' not found"):
         launched(SINGLE).kill_host("cna-99")
 
 

@@ -111,7 +111,7 @@ def _of_volume(entry: GuestCluster, free: Counter[str], catalog: Catalog) -> _Fo
         )
     elif datastore not in free:
         hint = did_you_mean(datastore, list(free), "available")
-        yield "volume.datastore", f"{datastore!r} is not a datastore in this file; {hint}"
+        yield "volume.datastore", f"datastore {datastore!r} not found in this file; {hint}"
     elif volume.size < LEAST_VOLUME_BYTES:
         least = format_size(LEAST_VOLUME_BYTES)
         yield "volume.size", f"{format_size(volume.size)} is too small; it must be at least {least}"
@@ -189,7 +189,8 @@ def _check_clients(
         elif cluster not in known:
             hint = did_you_mean(cluster, known, "available") if known else "add guest_clusters"
             mistakes.add(
-                f"{place}.guest_cluster", f"{cluster!r} is not a guest cluster in this file; {hint}"
+                f"{place}.guest_cluster",
+                f"guest cluster {cluster!r} not found in this file; {hint}",
             )
         elif (first := places.setdefault(f"{entry.name}-{cluster}", place)) != place:
             mistakes.add(

@@ -122,7 +122,7 @@ def _check_host(
     its_plan = plan_of.get(host)
     if its_plan is None:
         names = [name for name, each in plan_of.items() if each.cluster == plan.cluster]
-        mistakes.add(place, f"{host!r} is not a host in this file; {_nearest(host, names)}")
+        mistakes.add(place, f"host {host!r} not found in this file; {_nearest(host, names)}")
         return
     if its_plan.cluster != plan.cluster:
         mistakes.add(

@@ -75,4 +75,4 @@ def _check_target(host: str, names: Sequence[str], place: str, mistakes: Mistake
         return
     if host not in map(str.lower, names):
         hint = did_you_mean(host, names, "available")
-        mistakes.add(place, f"{host!r} is not a VM with a program; {hint}")
+        mistakes.add(place, f"VM {host!r} not found among those with a program; {hint}")

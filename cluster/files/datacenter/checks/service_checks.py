@@ -89,13 +89,13 @@ class _GroupChecks:
         hint = did_you_mean(group.over, self._traffic, "available")
         if not self._traffic:
             hint += ', so remove over, or add traffic: [{name: sql, from: "web-*", to: db}]'
-        sentence = f"{group.over!r} is not a traffic entry in this file; {hint}"
+        sentence = f"traffic entry {group.over!r} not found in this file; {hint}"
         self._mistakes.add(f"{place}.over", sentence)
 
     def _check_service_name(self, name: str, place: str) -> None:
         if name not in self._services:
             hint = did_you_mean(name, self._services, "available")
-            sentence = f"{name!r} is not a service in this file; {hint}"
+            sentence = f"service {name!r} not found in this file; {hint}"
             self._mistakes.add(f"{place}.service", sentence)
 
     def _check_members(self, group: Group, place: str) -> None:

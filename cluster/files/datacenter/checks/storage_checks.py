@@ -111,7 +111,7 @@ def _check_devices(entry: shape.Array, place: str, mistakes: Mistakes) -> None:
         for index, name in enumerate(datastore.devices):
             if name not in rows:
                 hint = did_you_mean(name, list(rows), "available") if rows else "list its devices"
-                sentence = f"{name!r} is not a device on array {entry.name}; {hint}"
+                sentence = f"device {name!r} not found on array {entry.name}; {hint}"
                 mistakes.add(f"{spot}[{index}]", sentence)
             elif name in users:
                 sentence = (
@@ -140,7 +140,7 @@ def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> 
             if "local" in datastore and not storage.local:
                 hint += f"; for host disks, use storage: {{local: {EXAMPLES['storage.local']}}}"
             mistakes.add(
-                f"{place}.datastore", f"{datastore!r} is not a datastore in this file; {hint}"
+                f"{place}.datastore", f"datastore {datastore!r} not found in this file; {hint}"
             )
             continue
         volume_spec = spec.VolumeSpec(datastore, "", volume.size, volume.thin)
@@ -180,7 +180,7 @@ def _check_clients(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
         for row, wanted in enumerate(entry.vms):
             if not vms.named([wanted]):
                 hint = did_you_mean(wanted, vms.names, "available")
-                mistakes.add(f"{place}.vms[{row}]", f"{wanted!r} is not a VM in this file; {hint}")
+                mistakes.add(f"{place}.vms[{row}]", f"VM {wanted!r} not found in this file; {hint}")
         _check_client_volume(entry, vms, place, mistakes)
         for vm in vms.named(entry.vms):
             first = owner.setdefault(f"{entry.name}-{vm}", place)
@@ -222,7 +222,7 @@ def _check_spare_hosts(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes
                 hint = did_you_mean(name, members, "available")
                 mistakes.add(
                     f"{place}[{row}]",
-                    f"{name!r} is not a host in cluster {cluster.name}; {hint}",
+                    f"host {name!r} not found in cluster {cluster.name}; {hint}",
                 )
         if members and set(members) <= set(cluster.admission.hosts):
             mistakes.add(place, "all hosts in the cluster are spares; leave some for VMs")

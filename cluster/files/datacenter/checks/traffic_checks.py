@@ -59,7 +59,7 @@ def _check_ends(entry: Traffic, place: str, vms: VmPlans, mistakes: Mistakes) ->
         for row, name in enumerate(wanted):
             if not vms.named([name]):
                 hint = did_you_mean(name, known, "available")
-                mistakes.add(f"{place}.{key}[{row}]", f"{name!r} is not a VM in this file; {hint}")
+                mistakes.add(f"{place}.{key}[{row}]", f"VM {name!r} not found in this file; {hint}")
     if len(mistakes.sentences) > before:
         return
     senders, receivers = (vms.named(wanted) for wanted in ends.values())

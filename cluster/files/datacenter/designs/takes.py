@@ -77,4 +77,4 @@ def _why_not(name: str, noun: str, old: Sequence[str], named: dict[str, str]) ->
     if name in old or (is_pattern(name) and any(matches(each, name) for each in old)):
         return ""
     hint = did_you_mean(name, old, "available") if old else "add storage to replaces"
-    return f"{name!r} is not a {noun} that this file replaces; {hint}"
+    return f"{noun} {name!r} not found among those that this file replaces; {hint}"

@@ -247,7 +247,7 @@ def _cluster(
         return None
     if written not in names:
         hint = did_you_mean(written, names, "available")
-        mistakes.add(f"{place}.cluster", f"{written!r} is not a cluster in this file; {hint}")
+        mistakes.add(f"{place}.cluster", f"cluster {written!r} not found in this file; {hint}")
         return None
     return written
 
@@ -342,7 +342,7 @@ def _flavours(
     unknown = [(where, name) for where, name in written if name not in file.flavours]
     for where, name in unknown:
         hint = did_you_mean(name, file.flavours, "available")
-        mistakes.add(where, f"{name!r} is not a flavour in this file; {hint}")
+        mistakes.add(where, f"flavour {name!r} not found in this file; {hint}")
     return [] if unknown else [(where, file.flavours[name]) for where, name in written]
 
 

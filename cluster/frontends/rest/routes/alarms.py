@@ -178,7 +178,7 @@ async def modify_threshold(call: Call) -> Json:
     body, thresholds = call.body, await _thresholds(call)
     number = body.integer("id") or 0
     if not 1 <= number <= len(thresholds):
-        raise not_found(f"id: there is no threshold {number}; see queryAll")
+        raise not_found(f"id: threshold {number} not found; see queryAll")
     threshold: Any = thresholds[number - 1]
     for key, level in LEVELS.items():
         limit = body.integer(key)

@@ -125,7 +125,7 @@ def _find(
     for name in (*stored, *without_vms):
         if rule_index(name) == index or (index is None and name == wanted):
             return name
-    raise not_found(f"cluster {cluster} has no rule {wanted if index is None else index}")
+    raise not_found(f"rule {wanted if index is None else index!r} not found in cluster {cluster}")
 
 
 async def _add(call: Call, rule: pb.PlacementRule) -> None:
@@ -153,5 +153,5 @@ def _vm_name(call: Call, vm: Fields, names: Mapping[str, str]) -> str:
         raise invalid("vms: each entry needs a VM urn")
     identity = call.urns.identity(urn, "vms")
     if identity not in names:
-        raise not_found(f"cluster {call.path['cluster']} has no VM {urn}")
+        raise not_found(f"VM {urn!r} not found in cluster {call.path['cluster']}")
     return names[identity]

@@ -114,7 +114,7 @@ async def get_gpu(call: Call) -> Json:
     for gpu in await _gpus(call):
         if gpu["urn"] == urn:
             return gpu
-    raise not_found(f"there is no GPU {call.path['gpu']}")
+    raise not_found(f"GPU {call.path['gpu']!r} not found")
 
 
 @routes.post(f"{VM}/action/attachgpu", Right.MANAGE_VMS)

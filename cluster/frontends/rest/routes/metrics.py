@@ -179,7 +179,7 @@ async def _read(call: Call, asked: list[Wanted]) -> dict[tuple[str, str], Readin
             found[kind, reading.identity] = reading
     for each in asked:
         if (each.kind, each.identity) not in found:
-            raise not_found(f"there is no object {each.urn}")
+            raise not_found(f"object {each.urn!r} not found")
     return found
 
 

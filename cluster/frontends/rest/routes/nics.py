@@ -85,7 +85,7 @@ async def _nic(call: Call) -> tuple[vrm_pb2.Vm, Json]:
     for nic in view["vmConfig"]["nics"]:
         if str(nic["sequenceNum"]) == call.path["nic"]:
             return vm, nic
-    raise not_found(f"VM {vm.id} has no NIC {call.path['nic']}")
+    raise not_found(f"NIC {call.path['nic']!r} not found on VM {vm.id}")
 
 
 @routes.put(NIC, Right.MANAGE_VMS)

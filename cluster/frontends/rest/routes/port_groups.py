@@ -173,7 +173,7 @@ async def _present(call: Call) -> tuple[network_pb2.PortGroup, int]:
     for group, ports in zip(network.port_groups, network.ports, strict=True):
         if (group.switch, group.name) == (call.path["switch"], call.path["group"]):
             return group, ports
-    raise not_found(f"switch {call.path['switch']} has no port group {call.path['group']}")
+    raise not_found(f"port group {call.path['group']!r} not found on switch {call.path['switch']}")
 
 
 def _change(call: Call, group: network_pb2.PortGroup, *, has_ports: bool = False) -> list[str]:

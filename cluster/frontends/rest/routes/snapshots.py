@@ -45,7 +45,7 @@ async def _snapshot(call: Call) -> snapshots_pb2.VmSnapshot:
     for snapshot in await _snapshots(call, call.path["vm"]):
         if str(snapshot.number) == number:
             return snapshot
-    raise HttpError(404, MISSING, f"VM {call.path['vm']} has no snapshot {number}")
+    raise HttpError(404, MISSING, f"snapshot {number} not found on VM {call.path['vm']}")
 
 
 @routes.get(f"{VM}/snapshots")

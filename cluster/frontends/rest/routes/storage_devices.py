@@ -63,7 +63,7 @@ async def list_hosts_of_resource(call: Call) -> Json | bytes:
     number = call.path["resource"]
     arrays = {str(place): each.array for place, each in enumerate(await layouts(call), 1)}
     if number not in arrays:
-        raise not_found(f"there is no storage resource {number}")
+        raise not_found(f"storage resource {number} not found")
     stores = [store for store in await datastores(call) if store.array == arrays[number]]
     hosts = await hosts_in_scope(call)
     return await page_of_hosts(call, reaching(hosts, stores) if stores else hosts)

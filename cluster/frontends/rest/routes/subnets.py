@@ -65,7 +65,7 @@ async def get_subnet(call: Call) -> Json:
 async def _present(call: Call) -> network_pb2.Subnet:
     for subnet in (await read_network(call, "subnets", only=call.path["subnet"])).subnets:
         return subnet
-    raise not_found(f"there is no subnet {call.path['subnet']}")
+    raise not_found(f"subnet {call.path['subnet']!r} not found")
 
 
 @routes.post(f"{SITE}/subnets", Right.MANAGE_NETWORKS)

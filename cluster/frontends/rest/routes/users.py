@@ -33,7 +33,7 @@ async def get_user(call: Call) -> Json:
     await read_accounts(call)
     user = call.context.accounts.find(call.path["user"])
     if user is None:
-        raise not_found(f"there is no user {call.path['user']}")
+        raise not_found(f"user {call.path['user']!r} not found")
     return user_view(user, call.date)
 
 
@@ -138,7 +138,7 @@ async def _stored_user(call: Call, name: str) -> pb.User:
         raise refused(f"{name} is the first user, whose login is set at launch")
     user = accounts.find(name)
     if user is None:
-        raise not_found(f"there is no user {name}")
+        raise not_found(f"user {name!r} not found")
     return pb.User.FromString(user.SerializeToString())
 
 
@@ -173,7 +173,7 @@ async def _save_role(call: Call, *, added: bool) -> Json:
     for right in rights:
         if right not in [*Right]:
             raise invalid(
-                f"popedom: there is no permission {right}; choose from {', '.join(Right)}"
+                f"popedom: permission '{right}' not found; choose from {', '.join(Right)}"
             )
     role = pb.Role(
         name=_own_role(call), rights=rights, description=_short_text(call.body, "description")

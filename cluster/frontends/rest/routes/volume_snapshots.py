@@ -32,7 +32,7 @@ async def _find(call: Call, uuid: str) -> volumes_pb2.VolumeSnapshotEntry:
     """Return the snapshot with ``uuid``, which clients write with hyphens or without."""
     for snapshot in await _snapshots(call, uuid):
         return snapshot
-    raise HttpError(404, MISSING, f"there is no volume snapshot {uuid}")
+    raise HttpError(404, MISSING, f"volume snapshot '{uuid}' not found")
 
 
 @routes.get(f"{SITE}/volumesnapshots")

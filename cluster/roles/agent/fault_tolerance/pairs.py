@@ -105,7 +105,7 @@ class AgentPairs:
         """
         primary = self._primaries.get((host, pair))
         if primary is None:
-            raise NotFound(f"host {host} has no pair {pair!r}")
+            raise NotFound(f"pair {pair!r} not found on host {host}")
         await self._end(primary, "the VRM ended it")
         return VmState.RUNNING
 
@@ -113,7 +113,7 @@ class AgentPairs:
         """Have the standby of a protected VM take over. Raises ``Refused`` if it cannot."""
         primary = self._primaries.get((host, pair))
         if primary is None:
-            raise NotFound(f"host {host} has no pair {pair!r}")
+            raise NotFound(f"pair {pair!r} not found on host {host}")
         if primary.state.phase is not Phase.PROTECTED:
             raise Refused(f"{primary.copy} doesn't have a fully synced standby")
         primary.switch("the VRM requested it")
@@ -125,7 +125,7 @@ class AgentPairs:
         primary, standby = self._primaries.get(key), self._copies.get(key)
         found = primary or standby
         if found is None:
-            raise NotFound(f"host {request.host} has no pair {request.pair!r}")
+            raise NotFound(f"pair {request.pair!r} not found on host {request.host}")
         state = found.state
         if PHASES[state.phase] == request.known and not state.phase.ended:
             await _next_change(state, self._context)

@@ -130,7 +130,7 @@ class DomainStarter:
                 if isinstance(one, FusionError):
                     raise one
                 if one.vm in opened.refused:
-                    raise Refused(f"VM {domain.vm} cannot start: {opened.refused[one.vm]}")
+                    raise Refused(opened.refused[one.vm])
                 self._make_domain(fleet, host, one, domain, opened.until_s[one.vm])
                 self._switches.attach(host, one.vm, one.spec.name, domain.ports)
             except FusionError as refusal:

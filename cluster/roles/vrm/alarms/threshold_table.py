@@ -32,7 +32,7 @@ class ThresholdTable:
         """Store a threshold. Raises ``NotFound`` or ``InvalidInput``."""
         if name not in self._thresholds:
             known = ", ".join(self._thresholds)
-            raise NotFound(f"{name!r} is not an alarm with a threshold; choose from: {known}")
+            raise NotFound(f"usage alarm {name!r} not found; choose from: {known}")
         check(threshold)
         self._store.write(
             "REPLACE INTO alarm_thresholds VALUES (?, ?, ?, ?, ?, ?)",

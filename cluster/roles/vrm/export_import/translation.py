@@ -43,7 +43,7 @@ class _Names:
         if self.known and there not in self.known:
             example = f"{name}=NAME" if name else "NAME"
             self.problems.append(
-                f"{self.noun} {there!r} doesn't exist here; pass {self.option} {example}, using "
+                f"{self.noun} {there!r} not found here; pass {self.option} {example}, using "
                 f"one of {', '.join(self.known)}"
             )
         return there
@@ -54,7 +54,7 @@ class _Names:
             if name and name not in self._seen:
                 had = ", ".join(filter(None, self._seen)) or "none"
                 self.problems.append(
-                    f"{self.option}: the export has no {self.noun} {name!r}; it has {had}"
+                    f"{self.option}: {self.noun} {name!r} not found in the export; it has {had}"
                 )
 
 
@@ -119,7 +119,7 @@ class Translation:
         if not wanted and len(known) == 1:
             return next(iter(known))
         names = ", ".join(known)
-        problems.append(f"cluster {name!r} doesn't exist here; pass --cluster with one of {names}")
+        problems.append(f"cluster {name!r} not found here; pass --cluster with one of {names}")
         return name
 
     def _cards(

@@ -84,7 +84,7 @@ def _successor(condition: Condition, wanted: str) -> str:
     cluster, standbys = condition.cluster, condition.having(Role.STANDBY)
     if wanted and wanted not in cluster.vms:
         members = ", ".join(cluster.vms)
-        raise NotFound(f"{wanted!r} is not a member of {cluster.name}; its members are {members}")
+        raise NotFound(f"member {wanted!r} not found in {cluster.name}; available: {members}")
     if cluster.together:
         raise Refused(
             blocked_by(

@@ -65,7 +65,7 @@ class Evacuation:
         with self.planner.taking_disks(vm for vm in vms if with_disks and vm.spec.local_host):
             _, stay = self._plan(host, vms) if wakes else self.planner.evacuation(host, vms)
         if stay:
-            why = why_not_empty(host.name, stay)
+            why = why_not_empty(stay)
             site = self.core.inventory.datacenter
             unknowns = unknowns_of_refusal({host.name}, site, lacks_room=is_lack_of_room(why))
             text = "; ".join((why, *unknown_sentences(unknowns)))
@@ -174,7 +174,7 @@ class Evacuation:
             if not missing:  # else the next host on standby has its turn
                 attempts += 1
             if attempts == ATTEMPTS:
-                why = why_not_empty(host.name, stay)
+                why = why_not_empty(stay)
                 raise FusionError(caused_by(f"host {host.name} still has VMs: {why}", why))
             await self._settle(host)
 

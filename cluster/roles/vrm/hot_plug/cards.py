@@ -84,7 +84,7 @@ class CardOrders:
         ]
         if not found:
             there = ", ".join(ports.values()) or "none"
-            raise NotFound(f"nic: VM {vm.title} has no NIC {name!r}; it has {there}")
+            raise NotFound(f"nic: {name!r} not found on VM {vm.title}; it has {there}")
         if len(cards) == 1 and self._switch:
             port = ports[found[0]]
             raise Refused(

@@ -40,7 +40,7 @@ from cluster.roles.vrm.tasks.tasks import CANCELLING
 from cluster.rpc.migration_results import result_of
 from cluster.rpc.pauses import paused_s
 from cluster.rpc.v1 import agent_pb2
-from fusion.base.reasons import typed_reason, with_obstacle
+from fusion.base.reasons import about, typed_reason, with_obstacle
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.migration.result import timing_phrase, transfer_phrases
 from fusion.units import format_percent, format_size
@@ -436,7 +436,8 @@ class MigrationProcedure:
 
     def _fail(self, migration: Migration, reason: str) -> None:
         self.core.migrations.end_stayed(migration, reason)
-        message = f"VM {migration.vm.title} failed to migrate to {migration.target.name}: {reason}"
+        vm, failed = migration.vm, f"failed to migrate to {migration.target.name}"
+        message = about(vm.name, reason, f"VM {vm.title} {failed}", failed)
         if share := migration.progress.throttle_share:
             message += f"; the guest was throttled by up to {format_percent(share)}"
         self._emit(migration, Severity.ERROR, "vm.migrate", message)

@@ -17,6 +17,7 @@ from cluster.roles.vrm.placement.ruled_vms import NO_MOVES
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
+from fusion.base.reasons import about
 from fusion.errors import Refused
 from fusion.migration.slots import MigrationSlots
 
@@ -128,5 +129,5 @@ class MigrationQueue:
         vm, host, task = migration.vm, migration.source, migration.task
         self.planner.announce(vm, NO_MOVES)
         self.core.migrations.end_stayed(migration, reason)
-        text = f"VM {vm.name} was not migrated: {reason}"
+        text = about(vm.name, reason, f"VM {vm.name} was not migrated", "not migrated")
         self.core.events.emit_about(vm, Severity.ERROR, KIND, text, host=host, task=task)

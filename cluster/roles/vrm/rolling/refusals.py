@@ -5,7 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from cluster.rpc.v1 import rolling_pb2 as pb
-from fusion.base.reasons import Reason, caused_by, is_lack_of_room, obstacle_of, with_obstacle
+from fusion.base.reasons import (
+    Reason,
+    about,
+    caused_by,
+    is_lack_of_room,
+    obstacle_of,
+    with_obstacle,
+)
 from fusion.policy.obstacles import NoRoomToLeave, obstacles_of
 from fusion.spec import Datacenter
 from fusion.unknowns.scope import unknowns_of_refusal
@@ -37,7 +44,7 @@ def add_stuck_vms(plan: pb.RollPlan, host: str, stuck: Mapping[str, str]) -> Non
         plan.refusals.add(
             host=host,
             vms=obstacle.vms,
-            reason=obstacle.reason,
+            reason=about(host, obstacle.reason),
             lacks_room=is_lack_of_room(obstacle.reason),
             obstacle=obstacle_of(obstacle.reason),
             summary=obstacle.summary,

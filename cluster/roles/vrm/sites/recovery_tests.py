@@ -25,7 +25,7 @@ from cluster.roles.vrm.vms.group_start import summary
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.availability.sites import RecoveryKind
-from fusion.base.reasons import caused_by
+from fusion.base.reasons import about, caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.sites import SiteRole
 from fusion.vms.boot_needs import vms_of_need
@@ -142,7 +142,7 @@ class RecoveryTests:
             raise Refused("it was cancelled")
         for name, order in orders.items():
             if order.status is not TaskStatus.SUCCEEDED:
-                raise Refused(caused_by(f"{name}: {order.reason}", order.reason))
+                raise Refused(about(name, order.reason))
         inventory = self.core.inventory
         return {name: vm for name, e in orders.items() for vm in CloneOrder.of(e).clones(inventory)}
 

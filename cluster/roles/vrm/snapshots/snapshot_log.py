@@ -144,7 +144,7 @@ class SnapshotLog:
             raise Refused(f"snapshot {name} of VM {vm.title} is being deleted; choose another")
         if snapshot is None:
             hint = suggestion(name, names, "'fusion vm snapshot list' shows all snapshots")
-            raise NotFound(f"VM {vm.title} has no snapshot {name!r}; {hint}")
+            raise NotFound(f"snapshot {name!r} not found on VM {vm.title}; {hint}")
         if snapshot.state is not SnapshotState.READY:
             raise Refused(f"{snapshot.title} is {snapshot.state}; wait for that to finish")
         return snapshot

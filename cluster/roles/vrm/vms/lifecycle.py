@@ -27,7 +27,7 @@ from cluster.roles.vrm.vms.needs_check import check_needs
 from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter, describe_started
 from cluster.roles.vrm.vms.volumes import VmVolumes
 from cluster.rpc.v1 import common_pb2
-from fusion.base.reasons import caused_by
+from fusion.base.reasons import about, caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import VmSpec
 from fusion.storage.local_volumes import unbound
@@ -240,9 +240,8 @@ class VmLifecycle:
         # The event is about the start, also where the task is about the creation.
         if failures:
             failed(failures[0])
-            reason = caused_by(
-                f"VM {vm.title} did not start: {failures[0].reason}", failures[0].reason
-            )
+            opening = f"VM {vm.title} did not start"
+            reason = about(vm.name, failures[0].reason, opening, "did not start")
             self.core.outcomes.fail(operation.task, reason, vm, START)
         else:
             self.core.outcomes.succeed(operation.task, describe_started(vm), vm, START)

@@ -28,7 +28,7 @@ from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeS
 from cluster.runtime.interruption import Interruption
 from cluster.runtime.quiet import SkipConditions
 from fusion.base.names import some_of
-from fusion.base.reasons import LackOfRoom, caused_by
+from fusion.base.reasons import LackOfRoom, about, caused_by
 from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.storage.evacuation import Space, choose_targets
@@ -180,7 +180,7 @@ class Evacuations:
         """Begin the moves that are possible now; return whether it is worth going on."""
         self._note_ended_moves(evacuation)
         evacuation.waits = [
-            f"volume {move.entity_name}: {move.reason}"
+            about(move.entity_name, move.reason)
             for move in evacuation.moves.values()
             if move.reason
         ]
@@ -248,8 +248,7 @@ class Evacuations:
                 or silence
                 or LackOfRoom(f"no datastore has room for {format_size(size_bytes)}")
             )
-            if found.title not in reason:
-                reason = caused_by(f"volume {found.title}: {reason}", reason)
+            reason = about(found.title, reason)
             if unsure or self._is_busy(found):
                 evacuation.waits.append(reason)
             else:

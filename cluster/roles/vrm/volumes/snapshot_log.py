@@ -95,7 +95,7 @@ class VolumeSnapshotLog:
         if snapshot is None:
             names = [each.name for each in self.of_volume(volume.id) if each.name]
             hint = suggestion(name, names, "'fusion volume snapshot list' shows all snapshots")
-            raise NotFound(f"volume {volume.title} has no snapshot {name!r}; {hint}")
+            raise NotFound(f"snapshot {name!r} not found on volume {volume.title}; {hint}")
         if snapshot.state is not SnapshotState.READY:
             raise Refused(f"{snapshot.title} is {snapshot.state}; wait for that to finish")
         return snapshot

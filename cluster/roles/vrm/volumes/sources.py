@@ -80,7 +80,7 @@ class CopySources:
         if not kinds:
             known = [each for texts in names.values() for each in texts if each]
             hint = suggestion(name, known, "'fusion volume list' shows all volumes")
-            raise NotFound(f"there is no volume, VM or template named {name!r}; {hint}")
+            raise NotFound(f"volume, VM or template {name!r} not found; {hint}")
         return kinds
 
     def _of_volume(self, name: str, snapshot: str) -> CopySource:
@@ -118,5 +118,5 @@ def _index(text: str, there: list[int], owner: str) -> int:
         return there[0]
     if not text.isdecimal() or int(text) not in there:
         indexes = ", ".join(map(str, there))
-        raise NotFound(f"{owner} has no volume {text!r}; it has {indexes}")
+        raise NotFound(f"volume {text!r} not found on {owner}; it has {indexes}")
     return int(text)

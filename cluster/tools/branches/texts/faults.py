@@ -87,7 +87,7 @@ def faults_of(kind: FaultKind, words: Sequence[str], scene: Scene) -> Sequence[F
     alike = [fault for fault in scene.faults if fault.kind is kind] or scene.faults
     there = list(dict.fromkeys(_named(fault) for fault in alike))
     hint = f"it has {format_names(there, MOST_NAMED)}" if there else "it has no faults"
-    raise NotFound(f"there is no {wanted} in this run; {hint}")
+    raise NotFound(f"fault {wanted!r} not found in this run; {hint}")
 
 
 def _named(fault: Fault) -> str:

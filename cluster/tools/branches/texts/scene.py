@@ -78,4 +78,4 @@ class Scene:
         for name in names:
             if name.lower() == written.lower():
                 return name
-        raise InvalidInput(f"{written!r} is not a cluster; available: {', '.join(names)}")
+        raise InvalidInput(f"cluster {written!r} not found; available: {', '.join(names)}")

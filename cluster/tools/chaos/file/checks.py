@@ -374,12 +374,12 @@ class _Conditions:
             case FigureScope.VM if not any(fnmatchcase(vm, pattern) for vm in self._vms):
                 probes = bool(self._probes) and condition.figure in OF_CLIENTS
                 return self._as_service(condition) or (
-                    f" of {pattern}: no VM{' or probe' * probes} in the datacenter has that name; "
+                    f" of {pattern}: VM{' or probe' * probes} not found in the datacenter; "
                     f"{self._meant_vms(pattern)}"
                 )
             case FigureScope.ALARM if not any(fnmatchcase(kind, pattern) for kind in ALARMS):
                 hint = did_you_mean(pattern, list(ALARMS), "available")
-                return f" of {pattern}: no alarm has that name; {hint}"
+                return f" of {pattern}: alarm not found; {hint}"
             case FigureScope.SERVICE if self._services and not any(
                 fnmatchcase(name, pattern) for name in self._services
             ):
@@ -388,7 +388,7 @@ class _Conditions:
                 if of_vms and any(fnmatchcase(vm, pattern) for vm in self._vms):
                     figure = of_vms[0] if FIGURES[of_vms[0]].by else "longest_gap_s"
                     hint += f" (for VMs, use {figure} of {pattern})"
-                return f" of {pattern}: no service has that name; {hint}"
+                return f" of {pattern}: service not found; {hint}"
         return ""
 
     def _of_service_or_vm(self, pattern: str) -> str:
@@ -396,7 +396,7 @@ class _Conditions:
         if any(fnmatchcase(name, pattern) for name in names):
             return ""
         hint = suggestion(pattern, self._services, self._meant_vms(pattern))
-        return f" of {pattern}: no service or VM has that name; {hint}"
+        return f" of {pattern}: service or VM not found; {hint}"
 
     def _as_service(self, condition: Condition) -> str:
         """Return the correction of a figure of VMs whose pattern names a service, if it does."""

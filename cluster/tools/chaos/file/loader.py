@@ -217,10 +217,7 @@ def _datacenter_of(file: ExperimentFile, folder: Path | None) -> str:
     if file.scenario not in scenarios():
         hint = did_you_mean(str(file.scenario), scenarios(), "available")
         raise ExperimentFileError(
-            [
-                f"scenario: {file.scenario!r} is not a packaged scenario; {hint} (for a file, use "
-                "the datacenter key)"
-            ]
+            [f"scenario: {file.scenario!r} not found; {hint} (for a file, use the datacenter key)"]
         )
     return str(file.scenario)
 

@@ -33,7 +33,7 @@ def loaded(folder: Path, settings: str) -> Datacenter:
     [
         (
             "drs: {exceptions: [{vms: [db-1, db-9], automation: manual}]}",
-            "clusters[0].drs.exceptions[0].vms[1]: 'db-9' is not a VM in cluster production; "
+            "clusters[0].drs.exceptions[0].vms[1]: VM 'db-9' not found in cluster production; "
             "did you mean db-3?",
         ),
         (

@@ -764,11 +764,11 @@ def test_unknown_references(write: Write) -> None:
           - {{name: b, cluster: lab, flavours: [small, huge]}}
         """
     ) == (
-        "hosts[0].cluster: 'producton' is not a cluster in this file; did you mean production?",
+        "hosts[0].cluster: cluster 'producton' not found in this file; did you mean production?",
         "hosts[1].cluster: missing; specify one of production, lab",
-        "vms[0].cluster: 'zzz' is not a cluster in this file; available: production, lab",
-        "vms[0].flavour: 'smal' is not a flavour in this file; did you mean small?",
-        "vms[1].flavours[1]: 'huge' is not a flavour in this file; available: small",
+        "vms[0].cluster: cluster 'zzz' not found in this file; available: production, lab",
+        "vms[0].flavour: flavour 'smal' not found in this file; did you mean small?",
+        "vms[1].flavours[1]: flavour 'huge' not found in this file; available: small",
     )
 
 
@@ -787,7 +787,7 @@ def test_unknown_references(write: Write) -> None:
         ),
         (
             "name: a, flavour: s",
-            "vms[0].flavour: 's' is not a flavour in this file; none are defined",
+            "vms[0].flavour: flavour 's' not found in this file; none are defined",
         ),
         (
             f"name: a, count: 2, {SMALL}",
@@ -817,7 +817,7 @@ def test_of_very_many_names_a_message_shows_some(write: Write) -> None:
     hosts = "hosts: [{name: h, cores: 8, mhz: 2600, memory: 64GiB}]"
     text = "{hosts}\nvms: [{{name: 'a{{}}', count: {count}, {size}}}]\nclients: [{{vms: [zzz]}}]"
     (few,) = write.mistakes(text.format(hosts=hosts, count=3, size=SMALL))
-    assert few == "clients[0].vms[0]: 'zzz' is not a VM in this file; available: a1, a2, a3"
+    assert few == "clients[0].vms[0]: VM 'zzz' not found in this file; available: a1, a2, a3"
     (many,) = write.mistakes(text.format(hosts=hosts, count=1000, size=SMALL))
     assert many.endswith("available (among others): a1, a2, a3, a4")
 

@@ -33,7 +33,7 @@ def test_datastores_have_the_size_of_their_devices(tmp_path: Path) -> None:
     [
         ({"datastores": "{name: a}"}, r"datastores\[0\]: capacity is missing"),
         ({"datastores": "{name: a, capacity: 1GiB, devices: lun-1}"}, "remove capacity"),
-        ({"datastores": "{name: a, devices: [lun-4]}"}, r"devices\[0\]: 'lun-4' is not a device"),
+        ({"datastores": "{name: a, devices: [lun-4]}"}, r"devices\[0\]: device 'lun-4' not found"),
         (
             {"datastores": "{name: a, devices: [lun-1, lun-1]}"},
             r"devices\[1\]: lun-1 already belongs",

@@ -80,8 +80,11 @@ def client(**keys):
             {"second_site": {"name": "b"}, "site_groups": [{"name": "g", "vms": "db-*"}]},
             "site_groups[0].vms: db-1 is a member of guest cluster orders",
         ),
-        (client(guest_cluster="order"), "clients[0].guest_cluster: 'order' is not a guest cluster"),
-        ({"guest_clusters": []}, "clients[0].guest_cluster: 'orders' is not a guest cluster"),
+        (
+            client(guest_cluster="order"),
+            "clients[0].guest_cluster: guest cluster 'order' not found",
+        ),
+        ({"guest_clusters": []}, "clients[0].guest_cluster: guest cluster 'orders' not found"),
         (client(vms="db-1"), "clients[0]: vms and guest_cluster can't be used together"),
         (client(durability="ram"), "clients[0].durability: a guest cluster always appends"),
         (

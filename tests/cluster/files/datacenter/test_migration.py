@@ -243,11 +243,11 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("", "", ", pinned_to: cna-1"),
-            "vms[0].pinned_to: 'cna-1' is not a host in this file; did you mean cna-01?",
+            "vms[0].pinned_to: host 'cna-1' not found in this file; did you mean cna-01?",
         ),
         (
             *("", "", ", initial_host: [cna-01, cna-1]"),
-            "vms[0].initial_host: 'cna-1' is not a host in this file; did you mean cna-01?",
+            "vms[0].initial_host: host 'cna-1' not found in this file; did you mean cna-01?",
         ),
         (
             *("", "", ", pinned_to: cna-02, initial_host: cna-01"),

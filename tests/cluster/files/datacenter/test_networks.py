@@ -98,7 +98,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "port_groups: [{name: web, subnet: ofice}], " + SUBNETS,
             "",
-            "networks.port_groups[0].subnet: 'ofice' is not a subnet; did you mean office?",
+            "networks.port_groups[0].subnet: subnet 'ofice' not found; did you mean office?",
         ),
         (
             "subnets: [{name: a, vlan: 1, network: 10.0.0.0/8}, "
@@ -123,7 +123,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "port_groups: [{name: web, vlan: 1}]",
             "port_group: wb",
-            "vms[0].nics[0].port_group: 'wb' is not a port group; did you mean web?",
+            "vms[0].nics[0].port_group: port group 'wb' not found; did you mean web?",
         ),
         (
             "port_groups: [{name: web, subnet: office}], " + SUBNETS,
@@ -134,7 +134,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "port_groups: [{name: web, vlan: 1}]",
             "port_group: web, security_groups: db",
-            "vms[0].nics[0].security_groups: 'db' is not a security group; none are defined",
+            "vms[0].nics[0].security_groups: security group 'db' not found; none are defined",
         ),
         (
             "physical_switches: [{name: a, racks: a}, {name: b}]",
@@ -145,7 +145,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "switches: [{name: one, uplinks: [eth1]}]",
             "",
-            "networks.switches[0].uplinks: 'eth1' is not a NIC on any host; did you mean eth0?",
+            "networks.switches[0].uplinks: NIC 'eth1' not found on any host; did you mean eth0?",
         ),
         (
             "",
@@ -205,7 +205,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "mirrors: [{name: m, sources: v-9, to: 99}]",
             "network: x",
-            "networks.mirrors[0].sources[0]: 'v-9.0' is not a port; did you mean v-2.0?",
+            "networks.mirrors[0].sources[0]: port 'v-9.0' not found; did you mean v-2.0?",
         ),
         (
             "mirrors: [{name: m, sources: v-1, to: {vlan: 99, port: v-2}}]",
@@ -215,12 +215,12 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "firewalls: [{hosts: a-9, rules: [{planes: storage}]}]",
             "",
-            "networks.firewalls[0].hosts[0]: 'a-9' is not a host; did you mean a-2?",
+            "networks.firewalls[0].hosts[0]: host 'a-9' not found; did you mean a-2?",
         ),
         (
             "firewalls: [{hosts: a-*, rules: [{peers: disks}]}]",
             "",
-            "networks.firewalls[0].rules[0].peers: 'disks' is not a component; available: vrm, "
+            "networks.firewalls[0].rules[0].peers: component 'disks' not found; available: vrm, "
             "arbiter, san-1, a-1, a-2, b-1, b-2",
         ),
     ],

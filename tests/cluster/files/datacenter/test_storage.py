@@ -153,7 +153,7 @@ def test_clients_are_one_for_each_vm(tmp_path: Path) -> None:
         (
             "",
             ", volumes: [{size: 1GiB, datastore: ds-9}]",
-            "vms[0].volumes[0].datastore: 'ds-9' is not a datastore in this file; did you mean "
+            "vms[0].volumes[0].datastore: datastore 'ds-9' not found in this file; did you mean "
             "ds-1?",
         ),
         (
@@ -167,7 +167,7 @@ def test_clients_are_one_for_each_vm(tmp_path: Path) -> None:
             ", volumes: [{size: 600GiB, thin: false}]",
             "vms: thick volumes need 1.2 TiB on ds-1, which holds only 1 TiB",
         ),
-        ("clients: [{vms: [web-03]}]", "", "clients[0].vms[0]: 'web-03' is not a VM in this file"),
+        ("clients: [{vms: [web-03]}]", "", "clients[0].vms[0]: VM 'web-03' not found in this file"),
         (
             "clients: [{vms: [web-01]}, {vms: [web-01]}]",
             "",
@@ -182,7 +182,7 @@ def test_clients_are_one_for_each_vm(tmp_path: Path) -> None:
         (
             "clusters: [{name: c, admission: {policy: spare-hosts, hosts: [cna-9]}}]",
             "",
-            "clusters[0].admission.hosts[0]: 'cna-9' is not a host in cluster c",
+            "clusters[0].admission.hosts[0]: host 'cna-9' not found in cluster c",
         ),
         (
             "clusters: [{name: c, admission: {policy: slots, tolerated_hosts: 3}}]",

@@ -91,8 +91,8 @@ def test_traffic_without_networks_has_an_open_one(tmp_path: Path) -> None:
     [
         ("{to: db-1}", "traffic[0].from: missing; for example, from: web-1"),
         ("{from: db-1}", "traffic[0].to: missing; for example, to: web-1"),
-        ("{from: wbe-1, to: db-1}", "traffic[0].from[0]: 'wbe-1' is not a VM in this file; did"),
-        ("{from: web-1, to: [db-1, d]}", "traffic[0].to[1]: 'd' is not a VM in this file"),
+        ("{from: wbe-1, to: db-1}", "traffic[0].from[0]: VM 'wbe-1' not found in this file; did"),
+        ("{from: web-1, to: [db-1, d]}", "traffic[0].to[1]: VM 'd' not found in this file"),
         ("{from: all, to: db-1}", "traffic[0].to: db-1 would send to itself; specify another VM"),
         (
             "{from: web-1, to: db-1, kind: bulk, every: 1s}",

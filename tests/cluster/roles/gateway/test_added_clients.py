@@ -80,9 +80,7 @@ def test_bad_clients_are_refused_together(specs: list[ClientSpec], problem: str)
             with pytest.raises(grpc.aio.AioRpcError, match=problem):
                 await add(world, *specs)
             assert len(await world.seen()) == 1
-            with pytest.raises(
-                grpc.aio.AioRpcError, match="there is no added client with number 0"
-            ):
+            with pytest.raises(grpc.aio.AioRpcError, match="added client 0 not found"):
                 await world.stub.EndClients(pb.EndClientsRequest(client=[0]))
 
     in_virtual_time(scenario())

@@ -78,7 +78,7 @@ def test_refused_volumes_leave_the_others_of_the_request_alone() -> None:
             )
             refusals = {refusal.vm_number: refusal.reason for refusal in reply.refusals}
             assert refusals.keys() == {1, 2}
-            assert refusals[1] == "array san-1 has no datastore 'ds-9'; it has ds-1, ds-2"
+            assert refusals[1] == "datastore 'ds-9' not found on array san-1; it has ds-1, ds-2"
             assert "not enough for 11 GiB of thick volumes" in refusals[2]
             assert [use.volumes for use in world.facts.datastores()] == [0, 1]
             await world.restart()
@@ -97,7 +97,7 @@ def test_deleted_volumes_are_gone_for_good_and_their_space_is_free() -> None:
             for _ in range(2):
                 await world.stub.DeleteVolumes(pb.DeleteVolumesRequest(vm_number=[1, 2, 1, 99]))
             assert list((await world.renew({1: 1, 2: 1})).barred) == [1, 2]
-            with fails_with(NOT_FOUND, "array san-1 has no volume 0 of VM i-00000001"):
+            with fails_with(NOT_FOUND, "volume 0 of VM i-00000001 not found on array san-1"):
                 await world.write(1, 1, (0, b"x"))
             await world.restart()
             assert (await world.datastore()).allocated_bytes == 0
@@ -142,9 +142,9 @@ def test_impossible_writes_are_refused_with_a_reason() -> None:
             with fails_with(INVALID, "the block at 0 has 5 bytes of data, but its size is only 4"):
                 await world.write(1, 1, (0, b"12345"), size_bytes=4)
             assert list(world.facts.offsets(1, 0)) == []
-            with fails_with(NOT_FOUND, "no volume 0 of VM i-00000002"):
+            with fails_with(NOT_FOUND, "volume 0 of VM i-00000002 not found"):
                 await world.write(2, 1, (0, b"x"))
-            with fails_with(NOT_FOUND, "no volume 0 of VM i-00000002"):
+            with fails_with(NOT_FOUND, "volume 0 of VM i-00000002 not found"):
                 await world.read(2, 1)
 
     in_virtual_time(scenario())

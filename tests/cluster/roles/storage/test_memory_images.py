@@ -238,7 +238,9 @@ def test_impossible_requests_are_refused_with_a_reason() -> None:
                 await save(world, (0, b"a"), image=NOW)
             with fails_with(INVALID, "image_epoch: must be from 1 to"):
                 await save(world, (0, b"a"), image=1 << 63)
-            with fails_with(INVALID, "array san-1 has no datastore 'ds-9'; it has ds-1, ds-2"):
+            with fails_with(
+                INVALID, "datastore 'ds-9' not found on array san-1; it has ds-1, ds-2"
+            ):
                 await save(world, (0, b"a"), datastore="ds-9")
             with fails_with(INVALID, "part 2 is out of range for 2 parts numbered from 0"):
                 await save(world, (2, b"a"), total=2)
@@ -254,7 +256,7 @@ def test_impossible_requests_are_refused_with_a_reason() -> None:
             await world.fence(1, BACK)
             assert await taken(world) == 0
             await hand_over(world, BACK, BACK + 1)
-            with fails_with(NOT_FOUND, "there is no memory image of VM i-00000001 at epoch 7 here"):
+            with fails_with(NOT_FOUND, "memory image of VM i-00000001 at epoch 7 not found here"):
                 await load(world, image=BACK + 1)
 
     in_virtual_time(scenario())

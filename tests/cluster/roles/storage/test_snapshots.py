@@ -218,7 +218,7 @@ def test_a_vm_returns_to_its_memory_and_volumes_of_one_instant() -> None:
         async with running() as world:
             await given(world)
             await world.write(1, 1, (0, b"then"))
-            with fails_with(NOT_FOUND, "VM i-00000001 has no snapshot 1 here"):
+            with fails_with(NOT_FOUND, "snapshot 1 of VM i-00000001 not found here"):
                 await save(world, (0, b"ram"), epoch=1, image=0, snapshot=1)
             await take(world, 1)
             await save(world, (0, b"ram"), epoch=1, image=0, snapshot=1)

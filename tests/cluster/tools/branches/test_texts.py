@@ -196,15 +196,15 @@ def test_faults_to_come_are_left_out() -> None:
         ("crash cna-01", "did you mean host_crash?"),
         ("migrate", "migrate needs a VM; for example, migrate web-01"),
         ("enter_maintenance", "needs a host; for example, enter_maintenance cna-01"),
-        ("migrate db-1", "no VM named 'db-1'; did you mean db-01?"),
+        ("migrate db-1", "VM 'db-1' not found; did you mean db-01?"),
         (
             "migrate db-01 cna-99",
-            "no VM or host named 'cna-99'; did you mean cna-08?",
+            "VM or host 'cna-99' not found; did you mean cna-08?",
         ),
         ("migrate db-01 to cna-*", "'cna-*' matches 8 hosts; specify one of them"),
         ("migrate db-01 to", "needs one host"),
         ("pause db-01 force", "pause cannot be forced; only stop and reboot can"),
-        ("host_crash db-01 for 5s", "no host named 'db-01'; available: cna-01"),
+        ("host_crash db-01 for 5s", "host 'db-01' not found; available: cna-01"),
         ("host_crash cna-01 for soon", "'soon' is not a duration"),
         (
             "host_crash cna-01 for 0s",
@@ -221,7 +221,7 @@ def test_faults_to_come_are_left_out() -> None:
             "needs a cluster and a setting; for example, set default drs.automation=off",
         ),
         ("set production drs", "'drs' is not a setting; for example, use drs.automation=off"),
-        ("set nothing drs=off", "'nothing' is not a cluster; available: production"),
+        ("set nothing drs=off", "cluster 'nothing' not found; available: production"),
         ("set production ha=off", "'ha' cannot be changed in a running datacenter; choices: drs"),
         ("set production drs.automation=maybe", "use off, manual or automatic"),
         ("set production drs.automatio=off", "unknown key; did you mean automation?"),
@@ -233,9 +233,9 @@ def test_faults_to_come_are_left_out() -> None:
         ),
         (
             "without host_crash cna-01",
-            "no host_crash on cna-01 in this run; it has",
+            "fault 'host_crash on cna-01' not found in this run; it has",
         ),
-        ("without vrm_crash", "there is no vrm_crash in this run; it has host_crash cna-03"),
+        ("without vrm_crash", "fault 'vrm_crash' not found in this run; it has host_crash cna-03"),
         ("without", "specify a fault kind, for example host_crash"),
     ],
 )
@@ -263,7 +263,7 @@ def test_a_fault_that_has_begun_cannot_be_left_out() -> None:
 def test_vms_that_may_be_created_are_accepted_until_the_instant_is_reached() -> None:
     scene = replace(SCENE, expected=True)
     assert only("stop made-12", scene).target == "made-12"
-    with pytest.raises(FusionError, match="no VM named 'made-12'"):
+    with pytest.raises(FusionError, match="VM 'made-12' not found"):
         changes_of("stop made-12", SCENE)
     assert PartyRole.VM in scene.parties.names
 

@@ -208,11 +208,11 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(targets="cna-99")]},
-            "faults[0].targets: no host named 'cna-99'",
+            "faults[0].targets: host 'cna-99' not found",
         ),
         (
             {"faults": [a_fault(targets={"rack": "r9"})]},
-            "faults[0].targets: 'r9' is not a rack; available: r1",
+            "faults[0].targets: rack 'r9' not found; available: r1",
         ),
         ({"faults": [a_fault(targets={})]}, "faults[0].targets: must not be empty; for example,"),
         (
@@ -221,7 +221,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(targets="web-01")]},
-            "faults[0].targets: no host named 'web-01'",
+            "faults[0].targets: host 'web-01' not found",
         ),
         ({"faults": [a_fault(peers=False)]}, "faults[0].peers: false is not a mapping; use key:"),
         (
@@ -264,7 +264,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"faults": [a_fault(targets={"host_of": "cna-01"})]},
-            "faults[0].targets: no VM named 'cna-01'; available: web-01, web-02",
+            "faults[0].targets: VM 'cna-01' not found; available: web-01, web-02",
         ),
         (
             {"faults": [a_fault(kind="partition", peers="cna-01")]},
@@ -442,7 +442,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"hypotheses": [{"that": "vms_running of mail-* >= 1"}]},
-            "hypotheses[0].that: vms_running of mail-*: no VM in the datacenter has that name",
+            "hypotheses[0].that: vms_running of mail-*: VM not found in the datacenter",
         ),
         (
             {"hypotheses": [{"that": "hosts_normal >= 1", "when": "sometimes"}]},
@@ -465,11 +465,11 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"expectations": ["alarm_s of host.ded <= 5s"]},
-            "expectations[0]: alarm_s of host.ded: no alarm has that name; did you mean host.dead?",
+            "expectations[0]: alarm_s of host.ded: alarm not found; did you mean host.dead?",
         ),
         (
             {"expectations": ["alarms of web-* == 0"]},
-            "expectations[0]: alarms of web-*: no alarm has that name; available (among others): "
+            "expectations[0]: alarms of web-*: alarm not found; available (among others): "
             "host.disc",
         ),
         (
@@ -510,7 +510,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         ({"look": "90s"}, "look: is longer than the duration; use a shorter"),
         ({"look": "1ms"}, "look: too many samples for this duration; must be at least"),
-        ({"scenario": "dmo"}, "scenario: 'dmo' is not a packaged scenario; did you mean demo?"),
+        ({"scenario": "dmo"}, "scenario: 'dmo' not found; did you mean demo?"),
         (
             {"datacenter": "x.yaml"},
             "scenario: cannot be combined with datacenter; specify either a packaged",
@@ -537,11 +537,11 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {"orders": [{"fail_over": "shop"}]},
-            "orders[0].fail_over: no site group named 'shop'; there are none without",
+            "orders[0].fail_over: site group 'shop' not found; there are none without",
         ),
         (
             {"orders": [{"power_off": "web-01"}]},
-            "orders[0].power_off: no host named 'web-01'",
+            "orders[0].power_off: host 'web-01' not found",
         ),
         ({"durations": "3s"}, "durations: unknown key; did you mean duration?"),
     ],

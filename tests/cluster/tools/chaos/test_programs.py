@@ -99,7 +99,7 @@ def test_latency_is_refused_without_netem(tmp_path: Path, monkeypatch: pytest.Mo
         ({"checks": [CHECK, CHECK]}, "checks[1].name: data is used twice"),
         ({"checks": [CHECK | {"run": "ls -l"}]}, "checks[0].run: a command must be a list"),
         ({"expectations": ["exit_code of date == 1"]}, "did you mean data?"),
-        ({"expectations": ["availability of write > 1%"]}, "no VM or probe"),
+        ({"expectations": ["availability of write > 1%"]}, "VM or probe not found"),
         ({"expectations": ["lost_entries of writes == 0"]}, "is measured by clients"),
         ({"probes": [{"name": "etcd-1", "tcp": "etcd-1:1"}]}, "is already used by vms[0]"),
         ({"services": [{"name": "s", "needs": {"all": "write"}}]}, "doesn't match any VM or probe"),

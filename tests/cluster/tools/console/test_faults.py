@@ -150,7 +150,7 @@ def test_the_table_has_the_recorded_end_and_not_the_time_of_its_sample(
     [
         ({}, "kind: must be one of"),
         ({"kind": "host_crash"}, "targets: missing; specify the host"),
-        ({"kind": "host_crash", "targets": ["cna-*"]}, "no host named 'cna-[*]'"),
+        ({"kind": "host_crash", "targets": ["cna-*"]}, "host 'cna-[*]' not found"),
         ({"kind": "host_crash", "targets": ["cna-01"], "lasts": "long"}, "lasts: "),
         ({"kind": "host_crash", "targets": ["cna-01"], "latency": "1s"}, "latency: unknown key"),
         ({"kind": "slow_link", "targets": ["cna-01"], "latency": "much"}, "latency: "),

@@ -85,7 +85,10 @@ def test_the_time_ends_before_anything_was_tried(fusion: Fusion, tmp_path: Path)
             "[{name: a, needs: [{at_least: 3, of: web-*}]}]",
             "3 VMs must respond, but the group has only 2",
         ),
-        ("[{name: a, needs: [{any: web-1, over: sql}]}]", "not a traffic entry in this file"),
+        (
+            "[{name: a, needs: [{any: web-1, over: sql}]}]",
+            "traffic entry 'sql' not found in this file",
+        ),
         ("[{name: a, needs: [{any: [web-1, nobody]}]}]", "'nobody' doesn't match any VM"),
         (
             "[{name: a, needs: [{any: 'web-*', over: calls}]}]\n"

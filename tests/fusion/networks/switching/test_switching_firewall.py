@@ -47,7 +47,7 @@ def test_a_wrong_rule_isolates_its_host() -> None:
         (
             FirewallRule(peers=("cna-9",)),
             "rules[0].peers",
-            "'cna-9' is not a component; did you mean",
+            "component 'cna-9' not found; did you mean",
         ),
         (
             FirewallRule(peers=("cnb-*",)),

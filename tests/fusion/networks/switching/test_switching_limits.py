@@ -93,7 +93,7 @@ def mirror(to: ToPort | Vlan | ToTunnel, *sources: str) -> Mirror:
         (mirror(ToTunnel("10.0.10.1")), "to", "a mirror can't copy a port to itself"),
         (mirror(ToTunnel("10.0.10")), "to.address", "is not an IPv4 address"),
         (mirror(ToTunnel("192.0.2.1", 1024)), "to.session", "must be from 0 to 1023"),
-        (mirror(Vlan(999), "web-9"), "sources[0]", "'web-9' is not a port; did you mean web-"),
+        (mirror(Vlan(999), "web-9"), "sources[0]", "port 'web-9' not found; did you mean web-"),
         (mirror(Vlan(999), "db", "probe"), "sources[1]", "is the destination of mirror copies"),
         (Mirror("new", (), Vlan(999)), "sources", "missing"),
         (Mirror("new", ("web-1",), Vlan(999), frozenset()), "directions", "missing"),

@@ -82,4 +82,4 @@ def volume_named(copy: VmCopy, name: str) -> tuple[int, VolumeSpec]:
     for index, volume in indexed(copy.volumes):
         if name in (str(index), volume.name, str(id_of(copy.vm, index, volume))):
             return index, volume
-    raise Refused(f"{copy} has no volume {name}; attach it, or specify another one")
+    raise Refused(f"volume {name!r} not found on {copy}; attach it, or specify another one")

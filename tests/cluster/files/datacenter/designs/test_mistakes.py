@@ -35,7 +35,7 @@ def test_equal_names_match_and_takes_names_the_rest(files: Files) -> None:
         (clusters(), "old cluster test should go; add takes: [test] to prod"),
         (
             clusters("tset"),
-            "clusters[1].takes: 'tset' is not a cluster that this file replaces; did",
+            "clusters[1].takes: cluster 'tset' not found among those that this file replaces; did",
         ),
         (clusters("test", "test"), "clusters[1].takes: test is already taken by lab"),
         (clusters(5), "clusters[1].takes[0]: "),

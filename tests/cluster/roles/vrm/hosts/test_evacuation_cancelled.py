@@ -140,7 +140,7 @@ def test_a_vm_whose_migration_alone_was_cancelled_is_not_sent_off_again() -> Non
         await cancel(stage, first)
         ended = await stage.world.end(task)
         assert ended.status == FAILED
-        assert "vm-0 cannot leave cna-01: an operator cancelled its migration" in ended.reason
+        assert "vm-0 cannot leave it: an operator cancelled its migration" in ended.reason
         assert conductor.order.count(first.entity) == 1
         assert await places(stage) == ["cna-01"] + ["cna-02"] * 4
         part.cancel()
