@@ -1,4 +1,4 @@
-"""Write docs/reference/alarm-list.md, and the section of each alert in docs/guides/alerts.md."""
+"""Write docs/reference/alarm-list.md, and the section of each alert in docs/reference/alerts.md."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ _HEAD = """\
 
 # List of alarms
 
-These are all of the VRM's [alarms](../guides/alarms.md), grouped by the first part of the name.
+These are all of the VRM's [alarms](../guides/observability.md), grouped by the first part of the name.
 
 - A warning or error event raises the alarm with the same name. Usage alarms are raised by
-  [thresholds](../guides/alarms.md#thresholds), which also set their level.
+  [thresholds](../guides/observability.md#thresholds), which also set their level.
 - An event listed under "cleared by" clears the alarm if its severity is info. An alarm with no such
   event reports a single incident and is cleared immediately.
-- While an alarm is active, Prometheus fires its [alert](../guides/alerts.md).
+- While an alarm is active, Prometheus fires its [alert](../reference/alerts.md).
 - Alarm numbers follow FusionCompute's format, but no full list of its numbers is public. Numbers
   starting with 15.19 are the emulator's own, and stay the same across versions.
 """

@@ -18,7 +18,7 @@ _HEAD = """\
 # Fault kinds
 
 This page lists all faults that you can inject: [by hand](../guides/chaos-live.md), in an
-[experiment](../guides/chaos.md), in a [branch](../guides/branches.md) of a run, or at random with a
+[experiment](../guides/chaos.md), in a [branch](../guides/simulation.md) of a run, or at random with a
 datacenter file's [`faults`](datacenter-file.md#faults) key. Parameters have the same name
 everywhere: `--percent 50` on the command line is `percent: 50` in a file.
 """
@@ -51,7 +51,7 @@ affected, the experiment is inconclusive and says why.
 The VRM is the management server, and the gateway runs the clients that send requests to VMs.
 """,
     "Storage faults": """\
-These affect arrays, their nodes, and [datastores](../features/datastores.md).
+These affect arrays, their nodes, and [datastores](../features/volumes.md).
 """,
     "Link faults": """\
 These affect the messages between the targets and their peers, and have three more parameters:
@@ -95,7 +95,7 @@ port settings are kept. An incorrect rule in a
 """,
     "Site faults": """\
 `site_partition` needs a [second site](../features/sites.md). With one site, `site_loss` is a
-[power cut](../features/cold-starts.md#a-power-cut).
+[power cut](../features/availability.md#a-power-cut).
 """,
 }
 
@@ -116,8 +116,8 @@ _SECTION_OF_TARGET = {
     PartyRole.ARRAY_NODE: "Storage faults",
 }
 _NEEDS = {
-    PartyRole.VRM_NODE: "a [standby VRM](../features/vrm-pair.md)",
-    PartyRole.ARRAY_NODE: "an [array with a standby](../features/array-pairs.md)",
+    PartyRole.VRM_NODE: "a [standby VRM](../features/management.md)",
+    PartyRole.ARRAY_NODE: "an [array with a standby](../features/splits.md)",
 }
 
 

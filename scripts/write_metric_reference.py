@@ -45,39 +45,39 @@ _SECTIONS = (
         "host_",
         "Agents serve these. `fusion_host_power_watts` needs a [power "
         "curve](datacenter-file.md#hosts), and `fusion_host_memory_saved_bytes` applies to "
-        "[linked clones](../features/clones.md).",
+        "[linked clones](../features/vms.md).",
     ),
     (
         "VMs",
         "vm_",
-        "Agents serve these. See also [guest faults](../features/guest-faults.md) and "
-        "[disk load](../features/disk-load.md).",
+        "Agents serve these. See also [guest faults](../features/availability.md) and "
+        "[disk load](../features/volumes.md).",
     ),
     (
         "The VRM",
         "vrm_",
-        "The VRM serves these, even for dead hosts. See also [alarms](../guides/alarms.md), "
-        "[black boxes](../guides/black-box.md), [policies](../guides/policies.md), "
-        "[GPUs](../features/gpus.md) and [hot plug](../features/hot-plug.md).",
+        "The VRM serves these, even for dead hosts. See also [alarms](../guides/observability.md), "
+        "[black boxes](../guides/troubleshooting.md), [policies](../guides/policies.md), "
+        "[GPUs](../features/model.md) and [hot plug](../features/vms.md).",
     ),
     ("Agents", "agent_", "An agent is the process that runs one or more hosts."),
     (
         "Services and clients",
         "service_|client_|guest_cluster_",
         "The VRM serves the metrics for [services](../features/services.md) and [guest "
-        "clusters](../features/guest-clusters.md). The gateway serves the client metrics, where "
+        "clusters](../features/services.md). The gateway serves the client metrics, where "
         "`vm` is the VM's name.",
     ),
     (
         "Memory overcommit",
         "host_frames|(host|vm)_memory_(reclaimed|lost)|vm_swap",
-        "Only [overcommitted](../features/memory.md) hosts have these.",
+        "Only [overcommitted](../features/model.md) hosts have these.",
     ),
     (
         "CPU scheduling and NUMA",
         "(host|vm)_numa|host_realtime|vm_cpu_(speed|wake)",
-        "Only hosts with [hyper-threads or a scheduler](../features/scheduling.md), or with "
-        "several [NUMA](../features/numa.md) nodes, have these.",
+        "Only hosts with [hyper-threads or a scheduler](../features/model.md), or with "
+        "several [NUMA](../features/model.md) nodes, have these.",
     ),
     (
         "Migrations",
@@ -99,8 +99,8 @@ _SECTIONS = (
     (
         "Arrays and datastores",
         "array_|datastore_",
-        "Arrays serve these for [datastores](../features/datastores.md), [disk "
-        "load](../features/disk-load.md) and [shared volumes](../features/shared-volumes.md).",
+        "Arrays serve these for [datastores](../features/volumes.md), [disk "
+        "load](../features/volumes.md) and [shared volumes](../features/volumes.md).",
     ),
     (
         "Disks on hosts",
@@ -111,7 +111,7 @@ _SECTIONS = (
         "Volumes and snapshots",
         "(vrm_)?snapshot|vrm_(volume|shared|evacuation|free_device|closed|vms_without_swap)",
         "The VRM and the agents serve these for [volumes](../features/volumes.md), [volume "
-        "moves](../features/volume-moves.md) and [snapshots](../features/snapshots.md).",
+        "moves](../features/volumes.md) and [snapshots](../features/vms.md).",
     ),
     (
         "Network",
@@ -123,7 +123,7 @@ _SECTIONS = (
     (
         "Standby nodes",
         "(vrm_)?node_",
-        "Both nodes of a [VRM](../features/vrm-pair.md) or an [array](../features/array-pairs.md) "
+        "Both nodes of a [VRM](../features/management.md) or an [array](../features/splits.md) "
         "with a standby serve these. `pair` is `vrm` or the array's name.",
     ),
     (

@@ -1,4 +1,4 @@
-"""The example of docs/guides/agents.md runs as it is."""
+"""The example of docs/guides/policies.md runs as it is."""
 
 import re
 from pathlib import Path
@@ -7,11 +7,11 @@ import pytest
 
 pytestmark = pytest.mark.real_defaults
 
-TEXT = (Path(__file__).parents[2] / "docs" / "guides/agents.md").read_text(encoding="utf-8")
+TEXT = (Path(__file__).parents[2] / "docs" / "guides/policies.md").read_text(encoding="utf-8")
 EXAMPLES = re.findall(r"```python\n(.*?)```", TEXT, re.S)
 
 
 @pytest.mark.parametrize("example", EXAMPLES)
 def test_an_example_runs(example, capsys):
-    exec(compile(example, "docs/guides/agents.md", "exec"), {"__name__": "example"})
+    exec(compile(example, "docs/guides/policies.md", "exec"), {"__name__": "example"})
     assert capsys.readouterr().out.startswith("[")

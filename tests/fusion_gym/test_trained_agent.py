@@ -1,4 +1,4 @@
-"""The trained agent of examples/agents, with the figures of docs/guides/agents.md."""
+"""The trained agent of examples/agents, with the figures of docs/guides/policies.md."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ DAY_S = 86_400.0
 
 def documented(policy):
     """Return the energy and the waiting of a policy in the table of baselines."""
-    text = (ROOT / "docs" / "guides/agents.md").read_text(encoding="utf-8")
+    text = (ROOT / "docs" / "guides/policies.md").read_text(encoding="utf-8")
     (row,) = re.findall(rf"^\| `{re.escape(policy)}` \|(.*)\|$", text, re.M)
     kwh, percent = re.findall(r"([\d.]+) ±[\d.]+ (?:kWh|%)", row)
     return float(kwh), float(percent) / 100

@@ -59,7 +59,7 @@ def test_the_schema_knows_every_value_and_no_other() -> None:
 
 
 def test_every_value_is_explained() -> None:
-    text = (CHART.parents[1] / "docs" / "reference/helm-chart.md").read_text(encoding="utf-8")
+    text = (CHART.parents[1] / "docs" / "guides/kubernetes.md").read_text(encoding="utf-8")
     table = text.partition("## Values")[2].partition("\n\nValues of")[0]
     for name, value in loaded().values.items():
         # Of an image, `tag` is no value to look up by its whole path.

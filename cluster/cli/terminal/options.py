@@ -157,7 +157,7 @@ SkipQuiet = Annotated[
     typer.Option(
         "--skip-quiet/--exact",
         help="Skip periods in which nothing happens (the default), or simulate every second; see "
-        "'fusion docs quiet-time'.",
+        "'fusion docs simulation'.",
     ),
 ]
 

@@ -1,5 +1,5 @@
 # Real programs: three unmodified etcd servers in three racks, and a client that writes to them.
-# Requires etcd, etcdctl and --run-programs; see 'fusion docs program-examples'.
+# Requires etcd, etcdctl and --run-programs; see 'fusion docs programs'.
 datacenter: etcd
 platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1

@@ -1,6 +1,6 @@
 # Real programs: two HAProxy load balancers share a floating address through keepalived (VRRP), in
 # front of two web servers. Requires keepalived, haproxy and --run-programs; see
-# 'fusion docs program-examples'.
+# 'fusion docs programs'.
 datacenter: keepalived
 platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1

@@ -1,5 +1,5 @@
 # Real programs: PostgreSQL with a replica under Patroni, its etcd, and a client that writes.
-# Requires Patroni, PostgreSQL, etcd and --run-programs; see 'fusion docs program-examples'.
+# Requires Patroni, PostgreSQL, etcd and --run-programs; see 'fusion docs programs'.
 datacenter: patroni
 platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1

@@ -1,5 +1,5 @@
 # Real programs: a Redis primary with two replicas, three Sentinels, and a client that writes.
-# Requires redis-server, redis-cli and --run-programs; see 'fusion docs program-examples'.
+# Requires redis-server, redis-cli and --run-programs; see 'fusion docs programs'.
 datacenter: redis
 platform: none  # quick demo timers; without this line, failovers and boots take realistic times
 seed: 1

@@ -1,4 +1,4 @@
-"""Files of exported VMs; ``docs/features/exports.md`` describes the format.
+"""Files of exported VMs; ``docs/features/vms.md`` describes the format.
 
 An exported VM is kept outside any datacenter, and may be imported by a later version or after the
 file was damaged. So the format has a checksum, and ``reader`` checks a whole file before the VRM

@@ -41,7 +41,7 @@ STOPPED, HIBERNATED = CODE_OF[VmState.STOPPED], CODE_OF[VmState.HIBERNATED]
 
 @dataclass(frozen=True, slots=True)
 class ClusterMeasures:
-    """Measures of one cluster; docs/reference/simulation-results.md defines every figure."""
+    """Measures of one cluster; docs/reference/json.md defines every figure."""
 
     name: str
     hosts: HostMeasures

@@ -14,7 +14,7 @@ from fusion.chaos.experiment.evidence import OperatorRequest
 
 
 def document_of(outcome: RunOutcome) -> dict[str, Any]:
-    """Return one run; docs/reference/simulation-results.md defines every figure."""
+    """Return one run; docs/reference/json.md defines every figure."""
     document = {
         "seed": outcome.seed,
         "digest": outcome.digest,

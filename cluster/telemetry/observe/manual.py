@@ -1,13 +1,13 @@
 """Manual of alerts: for each, the dashboard with its cause, its meaning, and what to do.
 
-The dashboard *Alerts* and ``docs/guides/alerts.md`` both have these texts.
+The dashboard *Alerts* and ``docs/reference/alerts.md`` both have these texts.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-PAGE = "docs/guides/alerts.md"
+PAGE = "docs/reference/alerts.md"
 
 
 @dataclass(frozen=True, slots=True)

@@ -131,7 +131,7 @@ def rows(
 
 
 def to_json(comparison: BranchComparison) -> dict[str, Any]:
-    """Return a comparison; docs/reference/simulation-results.md defines every key."""
+    """Return a comparison; docs/reference/json.md defines every key."""
     branch = comparison.branch
     return {
         "name": branch.name,

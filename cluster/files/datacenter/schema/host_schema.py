@@ -131,7 +131,7 @@ class HostGroup(Entry):
     memory: HostMemory
     """Memory per host, such as `128GiB`."""
     numa_nodes: Annotated[Whole, Limits(1, MOST_NODES)] = 1
-    """Number of NUMA nodes, each with the same number of cores. See `fusion docs numa`."""
+    """Number of NUMA nodes, each with the same number of cores. See `fusion docs model`."""
     nics: list[Nic] = [Nic(name="eth0")]
     """Physical NICs (uplinks), which carry VM traffic. Default: one 10Gbit/s NIC named eth0."""
     dom0: Annotated[Dom0, Before(_dom0, Literal["none"])] = Dom0()
@@ -155,11 +155,11 @@ class HostGroup(Entry):
     start: bool = True
     """Whether the host is powered on at launch. You can power it on later."""
     threads_per_core: processor_schema.ThreadsPerCore = 1
-    """Set to 2 for hyper-threading. See `fusion docs scheduling`."""
+    """Set to 2 for hyper-threading. See `fusion docs model`."""
     scheduler: processor_schema.SchedulerOrSwitch = None
     """Models the CPU scheduler's time slices and cache loss: `true`, or a mapping of settings. See
-    `fusion docs scheduling`. Default: `false`."""
+    `fusion docs model`. Default: `false`."""
     nested_paging_cost: processor_schema.NestedPagingCost = 0.0
     """Extra memory access time caused by second-level address translation."""
     gpus: gpu_schema.Gpus | None = None
-    """GPUs in each host. See `fusion docs gpus`."""
+    """GPUs in each host. See `fusion docs model`."""

@@ -129,13 +129,13 @@ class MemoryProfile(Entry):
     """Share of the write rates that applies when the CPU is idle. The rates rise to 100 % as the
     load increases."""
     idle_need: Proportion = _MEMORY.idle_need
-    """Share of its memory that the guest needs when idle. See `fusion docs memory`."""
+    """Share of its memory that the guest needs when idle. See `fusion docs model`."""
     busy_need: Proportion = _MEMORY.busy_need
     """Share of its memory that the guest needs at full load."""
     intensity: Proportion = _MEMORY.intensity
     """Share of its CPU time that the guest spends waiting for memory on its own NUMA node. This is
     30 % for the `database` and `java-heap` profiles, and 60 % for `memory-hog`. See `fusion docs
-    numa`."""
+    model`."""
 
 
 class MigrationRate(Entry):

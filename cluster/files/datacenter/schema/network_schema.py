@@ -120,7 +120,7 @@ class PortGroup(VlanEntry):
     powered on."""
     bandwidth: Annotated[Bandwidth, Before(_bandwidth, RateText)] = Bandwidth()
     """Traffic shaping for each port: one rate for both directions, or a mapping of settings. See
-    `fusion docs bandwidth`. Default: no limit."""
+    `fusion docs network`. Default: no limit."""
     dhcp_isolation: bool = False
     """Prevents VMs from acting as DHCP servers."""
     ip_mac_binding: bool = False

@@ -33,7 +33,7 @@ class Prices(Entry):
     kwh: Price = 0.0
     """Price per kWh. For prices that vary over time, use a table. See `fusion docs study`."""
     tiers: list[Tier] = []
-    """A hosting provider's service tiers. See `fusion docs worked-studies`."""
+    """A hosting provider's service tiers. See `fusion docs study`."""
 
 
 class Study(Entry):
@@ -41,7 +41,7 @@ class Study(Entry):
     """Power usage effectiveness: the building's energy use divided by the hosts' energy use."""
     operation: Duration | None = None
     """CPU time needed for an operation that a virtual desktop user waits for. See `fusion docs
-    worked-studies`."""
+    study`."""
     prices: Prices | None = None
     """Energy and VM prices."""
     carbon: Annotated[Number, Limits(0, 10_000)] | None = None

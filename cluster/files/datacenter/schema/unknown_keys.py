@@ -102,7 +102,7 @@ _APART = (
 _COPIED = 'site_groups: [{name: shop, vms: "web-*", every: 5m}] copies VMs to the second_site'
 _MIRRORED = (
     f"within a site, an array with standby: true is mirrored, and a pool keeps copies; {_COPIED}; "
-    "see 'fusion docs array-pairs' and 'fusion docs sites'"
+    "see 'fusion docs splits' and 'fusion docs sites'"
 )
 
 _MATCH_INSIDE = (
@@ -137,7 +137,7 @@ _ADVICE = {
     **dict.fromkeys(
         ("vms.depends_on", "vms.startup", "vms.start_order", "vms.boot_order", "vms.start_delay"),
         "use boot_needs for the VMs that a guest waits for, and autostart_delay to delay its "
-        "start; see 'fusion docs cold-starts'",
+        "start; see 'fusion docs availability'",
     ),
     **dict.fromkeys(
         ("clients.rate", "clients.frequency", "traffic.frequency", "rps", "qps"),

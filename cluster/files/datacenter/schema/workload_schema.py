@@ -87,12 +87,12 @@ class TraceLoad(Entry):
     """How long each sample lasts."""
     assumed_peak: Literal["together", "spread"] | None = None
     """Marks a peak whose time wasn't measured: the VMs' peaks are assumed to occur `together` or be
-    `spread` out. See `fusion docs import-formats`."""
+    `spread` out. See `fusion docs import`."""
 
 
 class TracesLoad(Entry):
     kind: Literal["traces"]
-    """One VM for each trace in a set of recorded loads. See `fusion docs traces`."""
+    """One VM for each trace in a set of recorded loads. See `fusion docs study`."""
     folder: Annotated[str, Limits(1)]
     """Folder or file containing the traces."""
     interval: StepDuration = 300.0

@@ -71,7 +71,7 @@ def _interrupted(campaign: ReportedCampaign) -> Markup:
 
 
 def many_json(campaign: ReportedCampaign) -> dict[str, Any]:
-    """Return ``campaign`` as a JSON document (docs/reference/report-files.md)."""
+    """Return ``campaign`` as a JSON document (docs/reference/json.md)."""
     document: dict[str, Any] = plain({"format": FORMAT, **asdict(campaign)})
     document["left_out_clusters"] = document.pop("part")["left_out"]
     return document

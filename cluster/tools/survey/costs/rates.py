@@ -57,7 +57,7 @@ _VISHWANATH = "Vishwanath and Nagappan, SoCC 2010"
 _HALF_AN_HOUR = LogNormal(30 * MINUTE_S, 1.0)
 
 #: Defaults by kind of fault, and for racks, the management network, and hosts without storage.
-#: docs/reference/failure-rates.md has the figures behind them.
+#: docs/guides/survey.md has the figures behind them.
 DEFAULTS: Mapping[str, Sequence[Rate]] = {
     each[0].kind: each
     for each in (

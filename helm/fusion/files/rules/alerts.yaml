@@ -21,7 +21,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=2'
-      manual: docs/guides/alerts.md#fusionhostdown
+      manual: docs/reference/alerts.md#fusionhostdown
   - alert: FusionNoQuorum
     expr: ((max by (datacenter, cluster, host) (fusion_vrm_host_no_quorum{datacenter="@datacenter@"})
       == 1) or ((alert:fusion_no_quorum_held:timestamp{datacenter="@datacenter@"} unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
@@ -43,7 +43,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=3'
-      manual: docs/guides/alerts.md#fusionnoquorum
+      manual: docs/reference/alerts.md#fusionnoquorum
   - alert: FusionWatchdogReset
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_host_reset_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -60,7 +60,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=4'
-      manual: docs/guides/alerts.md#fusionwatchdogreset
+      manual: docs/reference/alerts.md#fusionwatchdogreset
   - alert: FusionHeartbeatLate
     expr: ((avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@]) and
       host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}) > @late@ unless on (datacenter) min_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])
@@ -82,7 +82,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
-      manual: docs/guides/alerts.md#fusionheartbeatlate
+      manual: docs/reference/alerts.md#fusionheartbeatlate
   - alert: FusionHostLossNotTolerated
     expr: (max by (datacenter, cluster) (fusion_vrm_tolerates_host_loss{datacenter="@datacenter@"}) ==
       0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostLossNotTolerated"}
@@ -100,7 +100,7 @@ groups:
       role: symptom
       dashboard_url: '@grafana@/d/fusion-datacenter@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=47'
-      manual: docs/guides/alerts.md#fusionhostlossnottolerated
+      manual: docs/reference/alerts.md#fusionhostlossnottolerated
   - alert: FusionHostSwapping
     expr: (fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"} > 0) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostSwapping"}
@@ -120,7 +120,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=6'
-      manual: docs/guides/alerts.md#fusionhostswapping
+      manual: docs/reference/alerts.md#fusionhostswapping
   - alert: FusionRealtimeVmsWait
     expr: (fusion_host_realtime_wake_seconds{datacenter="@datacenter@"} > 0.001) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRealtimeVmsWait"}
@@ -139,7 +139,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=7'
-      manual: docs/guides/alerts.md#fusionrealtimevmswait
+      manual: docs/reference/alerts.md#fusionrealtimevmswait
   - alert: FusionVrmDown
     expr: (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
       or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m) unless on ()
@@ -158,7 +158,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
-      manual: docs/guides/alerts.md#fusionvrmdown
+      manual: docs/reference/alerts.md#fusionvrmdown
   - alert: FusionManagementDown
     expr: ((max by (datacenter) (fusion_vrm_management_down{datacenter="@datacenter@"}) == 1) or ((alert:fusion_management_down_held:timestamp{datacenter="@datacenter@"}
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
@@ -177,7 +177,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
-      manual: docs/guides/alerts.md#fusionmanagementdown
+      manual: docs/reference/alerts.md#fusionmanagementdown
   - alert: FusionVrmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -195,7 +195,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=21'
-      manual: docs/guides/alerts.md#fusionvrmrestarted
+      manual: docs/reference/alerts.md#fusionvrmrestarted
   - alert: FusionProcessDown
     expr: (up{job="fusion-@datacenter@"} == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"}
       or fusion_vrm_host_out_of_service{datacenter="@datacenter@"} == 1, "process", "$1", "host", "(.*)"))
@@ -213,7 +213,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
-      manual: docs/guides/alerts.md#fusionprocessdown
+      manual: docs/reference/alerts.md#fusionprocessdown
   - alert: FusionNoStandby
     expr: (max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"}) ==
       0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoStandby"}
@@ -231,7 +231,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=23'
-      manual: docs/guides/alerts.md#fusionnostandby
+      manual: docs/reference/alerts.md#fusionnostandby
   - alert: FusionWitnessAway
     expr: (max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"}) == 1) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionWitnessAway"}
@@ -249,7 +249,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=24'
-      manual: docs/guides/alerts.md#fusionwitnessaway
+      manual: docs/reference/alerts.md#fusionwitnessaway
   - alert: FusionStandbyLags
     expr: (max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@) unless
       ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStandbyLags"}
@@ -267,7 +267,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=25'
-      manual: docs/guides/alerts.md#fusionstandbylags
+      manual: docs/reference/alerts.md#fusionstandbylags
   - alert: FusionTakeover
     expr: max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) - on (datacenter)
       group_right () max by (datacenter, pair) (fusion_node_last_takeover_seconds{datacenter="@datacenter@",kind="unplanned"})
@@ -282,7 +282,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=26'
-      manual: docs/guides/alerts.md#fusiontakeover
+      manual: docs/reference/alerts.md#fusiontakeover
   - alert: FusionNodeDiskFailed
     expr: ((max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"}) == 1)
       or ((alert:fusion_node_disk_failed_held:timestamp{datacenter="@datacenter@"} unless on (node) fusion_node_disk_failed{datacenter="@datacenter@"}
@@ -302,7 +302,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=27'
-      manual: docs/guides/alerts.md#fusionnodediskfailed
+      manual: docs/reference/alerts.md#fusionnodediskfailed
   - alert: FusionSiteCopyLate
     expr: (fusion_site_copy_late{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}))
@@ -319,7 +319,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=28'
-      manual: docs/guides/alerts.md#fusionsitecopylate
+      manual: docs/reference/alerts.md#fusionsitecopylate
   - alert: FusionSiteSilent
     expr: (fusion_site_peer_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}))
@@ -336,7 +336,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
-      manual: docs/guides/alerts.md#fusionsitesilent
+      manual: docs/reference/alerts.md#fusionsitesilent
   - alert: FusionSiteOvertaken
     expr: (fusion_site_group_role{datacenter="@datacenter@",state="overtaken"} == 1) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteOvertaken"}
@@ -354,7 +354,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=30'
-      manual: docs/guides/alerts.md#fusionsiteovertaken
+      manual: docs/reference/alerts.md#fusionsiteovertaken
   - alert: FusionVmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_vm_restarted_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -375,7 +375,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=9'
-      manual: docs/guides/alerts.md#fusionvmrestarted
+      manual: docs/reference/alerts.md#fusionvmrestarted
   - alert: FusionGuestFaulty
     expr: (fusion_vm_guest_fault{datacenter="@datacenter@",fault!="awaits_needs"} == 1) unless ignoring
       (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}
@@ -394,7 +394,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=10'
-      manual: docs/guides/alerts.md#fusionguestfaulty
+      manual: docs/reference/alerts.md#fusionguestfaulty
   - alert: FusionMigrationNotConverging
     expr: (fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"} >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
       and fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"} > 0 and fusion_vrm_migration_round{datacenter="@datacenter@"}
@@ -413,7 +413,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-migrations@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=34'
-      manual: docs/guides/alerts.md#fusionmigrationnotconverging
+      manual: docs/reference/alerts.md#fusionmigrationnotconverging
   - alert: FusionVmUnprotected
     expr: (fusion_vrm_vm_protected{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"} + (time()
@@ -432,7 +432,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
-      manual: docs/guides/alerts.md#fusionvmunprotected
+      manual: docs/reference/alerts.md#fusionvmunprotected
   - alert: FusionCheckpointsLate
     expr: (fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"} > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"})
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCheckpointsLate"}
@@ -452,7 +452,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
-      manual: docs/guides/alerts.md#fusioncheckpointslate
+      manual: docs/reference/alerts.md#fusioncheckpointslate
   - alert: FusionHibernationPlanLate
     expr: (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0 and on () fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="vm.hibernation-plan"})
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
@@ -470,7 +470,7 @@ groups:
       role: symptom
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=42'
-      manual: docs/guides/alerts.md#fusionhibernationplanlate
+      manual: docs/reference/alerts.md#fusionhibernationplanlate
   - alert: FusionServiceDown
     expr: ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"} < bool 1) == 1
       or count by (datacenter, service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
@@ -499,7 +499,7 @@ groups:
         $labels.service | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
-      manual: docs/guides/alerts.md#fusionservicedown
+      manual: docs/reference/alerts.md#fusionservicedown
   - alert: FusionVmDown
     expr: ((max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{datacenter="@datacenter@",reason!~"guest-fault|no-storage"})
       == 1 unless on (vm) (fusion_vrm_vm_down{datacenter="@datacenter@",reason="silent"} and on (vm) fusion_vm_state{datacenter="@datacenter@",state="running"}
@@ -528,7 +528,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=8'
-      manual: docs/guides/alerts.md#fusionvmdown
+      manual: docs/reference/alerts.md#fusionvmdown
   - alert: FusionClientsUnanswered
     expr: ((label_replace(max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
       == 1, "vm_name", "${1}", "vm", "(.*)")) or ((alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
@@ -554,7 +554,7 @@ groups:
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=15'
-      manual: docs/guides/alerts.md#fusionclientsunanswered
+      manual: docs/reference/alerts.md#fusionclientsunanswered
   - alert: FusionClientsNeverAnswered
     expr: (label_replace(max by (datacenter, vm) (fusion_client_answer_age_seconds{datacenter="@datacenter@",client!~".*service:.*"}
       >= 10 unless fusion_client_last_answer_seconds{datacenter="@datacenter@"} unless fusion_client_unanswered{datacenter="@datacenter@"}
@@ -578,7 +578,7 @@ groups:
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=16'
-      manual: docs/guides/alerts.md#fusionclientsneveranswered
+      manual: docs/reference/alerts.md#fusionclientsneveranswered
   - alert: FusionProbeFailing
     expr: (fusion_probe_up{datacenter="@datacenter@"} == 0 unless on (probe) (fusion_probe_attempts_total{datacenter="@datacenter@",outcome="answered"}
       == 0 and on () fusion_program_state{datacenter="@datacenter@",state="starting"} unless on () datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
@@ -602,7 +602,7 @@ groups:
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=17'
-      manual: docs/guides/alerts.md#fusionprobefailing
+      manual: docs/reference/alerts.md#fusionprobefailing
   - alert: FusionSiteDown
     expr: (max(up{job="fusion-@datacenter@",role=~"vrm|standby|agent|array"}) == 0 and on () up{job="fusion-@datacenter@",role="agent"}
       and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"} or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
@@ -621,7 +621,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
-      manual: docs/guides/alerts.md#fusionsitedown
+      manual: docs/reference/alerts.md#fusionsitedown
   - alert: FusionDatastoreNearlyFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.85 and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
       <= 0.95) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreNearlyFull"}
@@ -639,7 +639,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=35'
-      manual: docs/guides/alerts.md#fusiondatastorenearlyfull
+      manual: docs/reference/alerts.md#fusiondatastorenearlyfull
   - alert: FusionDatastoreFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring
       (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDatastoreFull"}
@@ -657,7 +657,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
-      manual: docs/guides/alerts.md#fusiondatastorefull
+      manual: docs/reference/alerts.md#fusiondatastorefull
   - alert: FusionVolumesUnserved
     expr: ((max by (datacenter, datastore) (fusion_datastore_unserved_vms{datacenter="@datacenter@"} >
       0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1 or label_replace(fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="datastore.blocked"}
@@ -685,7 +685,7 @@ groups:
         }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=37'
-      manual: docs/guides/alerts.md#fusionvolumesunserved
+      manual: docs/reference/alerts.md#fusionvolumesunserved
   - alert: FusionPoolDegraded
     expr: ((max by (datacenter, datastore, condition) (fusion_datastore_condition{datacenter="@datacenter@",
       condition="degraded"}) == 1) or ((alert:fusion_pool_degraded_held:timestamp{datacenter="@datacenter@"}
@@ -712,7 +712,7 @@ groups:
         }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=38'
-      manual: docs/guides/alerts.md#fusionpooldegraded
+      manual: docs/reference/alerts.md#fusionpooldegraded
   - alert: FusionArrayOverloaded
     expr: (array:fusion_guest_service:ratio{datacenter="@datacenter@"} < 0.95) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayOverloaded"}
@@ -731,7 +731,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=39'
-      manual: docs/guides/alerts.md#fusionarrayoverloaded
+      manual: docs/reference/alerts.md#fusionarrayoverloaded
   - alert: FusionGuestClusterDown
     expr: ((sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
       == 0 unless on (guest_cluster) fusion_guest_cluster_forming{datacenter="@datacenter@"} == 1) or
@@ -760,7 +760,7 @@ groups:
         end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=31'
-      manual: docs/guides/alerts.md#fusionguestclusterdown
+      manual: docs/reference/alerts.md#fusionguestclusterdown
   - alert: FusionGuestClusterNoWrites
     expr: ((max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
       == 1) or ((alert:fusion_guest_cluster_no_writes_held:timestamp{datacenter="@datacenter@"} unless
@@ -787,7 +787,7 @@ groups:
         end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=32'
-      manual: docs/guides/alerts.md#fusionguestclusternowrites
+      manual: docs/reference/alerts.md#fusionguestclusternowrites
   - alert: FusionArrayUnreachable
     expr: ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
       >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
@@ -808,7 +808,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=54'
-      manual: docs/guides/alerts.md#fusionarrayunreachable
+      manual: docs/reference/alerts.md#fusionarrayunreachable
   - alert: FusionHostStorageLost
     expr: (count by (datacenter, cluster, host, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
       unless on (array) (count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
@@ -829,7 +829,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=53'
-      manual: docs/guides/alerts.md#fusionhoststoragelost
+      manual: docs/reference/alerts.md#fusionhoststoragelost
   - alert: FusionStorageSlow
     expr: (count by (datacenter, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
@@ -857,7 +857,7 @@ groups:
       role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=55'
-      manual: docs/guides/alerts.md#fusionstorageslow
+      manual: docs/reference/alerts.md#fusionstorageslow
   - alert: FusionClusterUnbalanced
     expr: fusion_vrm_balancing_unbalanced{datacenter="@datacenter@"} == 1
     labels:
@@ -871,7 +871,7 @@ groups:
       role: symptom
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=40'
-      manual: docs/guides/alerts.md#fusionclusterunbalanced
+      manual: docs/reference/alerts.md#fusionclusterunbalanced
   - alert: FusionRecommendationsWaiting
     expr: (fusion_vrm_recommendations{datacenter="@datacenter@",state="open"} > 0) unless ignoring (rule,
       datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}
@@ -889,7 +889,7 @@ groups:
       role: notice
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=41'
-      manual: docs/guides/alerts.md#fusionrecommendationswaiting
+      manual: docs/reference/alerts.md#fusionrecommendationswaiting
   - alert: FusionUplinkDown
     expr: (fusion_uplink_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}))
@@ -907,7 +907,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=43'
-      manual: docs/guides/alerts.md#fusionuplinkdown
+      manual: docs/reference/alerts.md#fusionuplinkdown
   - alert: FusionUplinkFull
     expr: (uplink:fusion_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring (rule, datacenter)
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkFull"} + (time()
@@ -927,7 +927,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=44'
-      manual: docs/guides/alerts.md#fusionuplinkfull
+      manual: docs/reference/alerts.md#fusionuplinkfull
   - alert: FusionDom0Full
     expr: (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1 unless on (host) (fusion_host_dom0_demand_cores{datacenter="@datacenter@"}
       - fusion_host_dom0_compression_cores{datacenter="@datacenter@"} < fusion_host_dom0_capacity_cores{datacenter="@datacenter@"}))
@@ -947,7 +947,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=45'
-      manual: docs/guides/alerts.md#fusiondom0full
+      manual: docs/reference/alerts.md#fusiondom0full
   - alert: FusionNetworkOutdated
     expr: (max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
       < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
@@ -967,7 +967,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=46'
-      manual: docs/guides/alerts.md#fusionnetworkoutdated
+      manual: docs/reference/alerts.md#fusionnetworkoutdated
   - alert: FusionRequestsBlocked
     expr: (increase(fusion_port_refused_requests_total{datacenter="@datacenter@",reason="security-rule"}[@window@])
       and fusion_port_refused_requests_total{datacenter="@datacenter@",reason="security-rule"}) > 0
@@ -983,7 +983,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
-      manual: docs/guides/alerts.md#fusionrequestsblocked
+      manual: docs/reference/alerts.md#fusionrequestsblocked
   - alert: FusionServiceBudgetBurn
     expr: (((service:fusion_lost:seconds{datacenter="@datacenter@"} - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@]))
       / scalar(clamp_min(max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
@@ -1009,7 +1009,7 @@ groups:
         $labels.service | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=49'
-      manual: docs/guides/alerts.md#fusionservicebudgetburn
+      manual: docs/reference/alerts.md#fusionservicebudgetburn
   - alert: FusionClientsFailing
     expr: ((label_replace(min by (datacenter, vm) (client:fusion_availability:ratio{datacenter="@datacenter@"})
       < 0.95 and sum by (datacenter, vm) (increase(fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}[@long_window@])
@@ -1038,7 +1038,7 @@ groups:
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=50'
-      manual: docs/guides/alerts.md#fusionclientsfailing
+      manual: docs/reference/alerts.md#fusionclientsfailing
   - alert: FusionClientsSlow
     expr: ((label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
       and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
@@ -1074,7 +1074,7 @@ groups:
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=51'
-      manual: docs/guides/alerts.md#fusionclientsslow
+      manual: docs/reference/alerts.md#fusionclientsslow
   - alert: FusionCpuContention
     expr: ((host:fusion_cpu_contention:ratio{datacenter="@datacenter@"} > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
       and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
@@ -1097,7 +1097,7 @@ groups:
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=52'
-      manual: docs/guides/alerts.md#fusioncpucontention
+      manual: docs/reference/alerts.md#fusioncpucontention
   - alert: FusionAlarm
     expr: ((count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""}
       or fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=~"vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]halted|vm[.]held"}
@@ -1123,7 +1123,7 @@ groups:
         $labels.alarm }}symptom{{ else }}cause{{ end }}'
       dashboard_url: '@grafana@/d/fusion-datacenter@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=48'
-      manual: docs/guides/alerts.md#fusionalarm
+      manual: docs/reference/alerts.md#fusionalarm
   - alert: FusionExperimentRunning
     expr: fusion_experiment_running{datacenter="@datacenter@"} > 0
     labels:
@@ -1135,4 +1135,4 @@ groups:
       role: notice
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'
-      manual: docs/guides/alerts.md#fusionexperimentrunning
+      manual: docs/reference/alerts.md#fusionexperimentrunning

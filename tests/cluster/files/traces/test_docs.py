@@ -15,8 +15,8 @@ from tests.cluster.files.traces.files import bitbrains
 pytestmark = pytest.mark.real_defaults
 
 DOCS = Path(__file__).parents[4] / "docs"
-PAGE = (DOCS / "guides/traces.md").read_text(encoding="utf-8")
-REFERENCE = (DOCS / "reference/trace-formats.md").read_text(encoding="utf-8")
+PAGE = (DOCS / "guides/study.md").read_text(encoding="utf-8")
+REFERENCE = (DOCS / "guides/study.md").read_text(encoding="utf-8")
 KEYS = (DOCS / "reference/file-keys.md").read_text(encoding="utf-8")
 FIRST_CELL = re.compile(r"^\| `([^`]+)` \|", re.MULTILINE)
 

@@ -244,4 +244,4 @@ def test_every_alert_links_to_its_dashboard_and_its_section_of_the_manual() -> N
         known = {each["name"] for each in written()[name]["templating"]["list"]}
         assert {"datacenter"} <= set(re.findall(r"var-(\w+)=", selection)) <= known
         assert sections[int(links["runbook_url"].split("viewPanel=")[1])] == rule["alert"]
-        assert links["manual"] == f"docs/guides/alerts.md#{rule['alert'].lower()}"
+        assert links["manual"] == f"docs/reference/alerts.md#{rule['alert'].lower()}"

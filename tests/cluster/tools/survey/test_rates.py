@@ -15,7 +15,7 @@ from cluster.tools.survey.costs.rates import ALIKE, DEFAULTS, THE_FILE, YEAR_S, 
 from cluster.tools.survey.costs.sources import sources_of
 from fusion.spec import Datacenter
 
-MANUAL = Path(__file__).parents[4] / "docs" / "reference/failure-rates.md"
+MANUAL = Path(__file__).parents[4] / "docs" / "guides/survey.md"
 DAY_S = 86_400.0
 
 FILE = """
