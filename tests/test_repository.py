@@ -14,10 +14,9 @@ ROOT = Path(__file__).parents[1]
 SOURCE = ("cluster", "fusion", "fusion_gym")
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "tests/support/README.md"])
 
-#: Files that readers create, and the name of an environment.
+#: Names that only look like paths.
 NO_PATHS = {
-    "agents.md": "trained.py|Placement-v",
-    "policies.md": "mine.py",
+    "policies.md": "Placement-v",
 }
 
 _TOP = "|".join((*SOURCE, "tests", "scripts", "protos", "helm", "docs", "examples", r"\.ci"))

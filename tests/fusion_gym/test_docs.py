@@ -8,7 +8,8 @@ import pytest
 pytestmark = pytest.mark.real_defaults
 
 TEXT = (Path(__file__).parents[2] / "docs" / "guides/policies.md").read_text(encoding="utf-8")
-EXAMPLES = re.findall(r"```python\n(.*?)```", TEXT, re.S)
+EXAMPLES = re.findall(r"```python\n(.*?)```", TEXT.partition("## Training agents")[2], re.S)
+assert EXAMPLES
 
 
 @pytest.mark.parametrize("example", EXAMPLES)

@@ -54,12 +54,10 @@ def made(tmp_path: Path, body: str, name: str = "Mine") -> PlacementPolicy:
     return policy.read(f"{path}:{name}").make()
 
 
-def test_the_examples_are_short_and_stand_in_the_documentation() -> None:
-    shown = re.findall(
-        r"```python\n(.*?)```", (ROOT / "docs" / "guides/policies.md").read_text(), re.S
-    )
-    assert shown == [BEST_FIT.read_text(), PEAKS.read_text()]
-    assert all(len(text.splitlines()) < 30 for text in shown)
+def test_the_examples_are_short_and_named_in_the_documentation() -> None:
+    page = (ROOT / "docs" / "guides/policies.md").read_text(encoding="utf-8")
+    assert {BEST_FIT.name, PEAKS.name} <= set(re.findall(r"fusion example ([\w.]+)", page))
+    assert all(len(file.read_text().splitlines()) < 30 for file in (BEST_FIT, PEAKS))
 
 
 def test_best_fit_takes_the_fullest_host_that_has_room() -> None:

@@ -1,4 +1,4 @@
-"""The pages on traces: the example loads, and the references have every format and key."""
+"""The section on traces: the example loads, and the references have every format and key."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ pytestmark = pytest.mark.real_defaults
 
 DOCS = Path(__file__).parents[4] / "docs"
 PAGE = (DOCS / "guides/study.md").read_text(encoding="utf-8")
-REFERENCE = (DOCS / "guides/study.md").read_text(encoding="utf-8")
 KEYS = (DOCS / "reference/file-keys.md").read_text(encoding="utf-8")
 FIRST_CELL = re.compile(r"^\| `([^`]+)` \|", re.MULTILINE)
 
@@ -29,7 +28,7 @@ def test_the_example_is_a_whole_file(tmp_path: Path) -> None:
 
 
 def test_formats_and_keys_are_those_of_the_product() -> None:
-    assert set(Format) <= set(FIRST_CELL.findall(REFERENCE))
-    assert "(file-keys.md#vmsworkload-traces)" in REFERENCE
+    assert set(Format) <= set(FIRST_CELL.findall(PAGE))
+    assert "(../reference/file-keys.md#vmsworkload-traces)" in PAGE
     section = KEYS.partition("# `vms[].workload` (traces)\n")[2].partition("\n#")[0]
     assert set(TracesLoad.key_names()) == set(FIRST_CELL.findall(section))
