@@ -1,4 +1,4 @@
-"""Imported estates fail as the page "How close is it?" says, in its column "here"."""
+"""Imported estates fail as the page "Measurements" says, in its column "here"."""
 
 from __future__ import annotations
 
@@ -18,7 +18,8 @@ from tests.cluster.files.importers.exports import array_table, proxmox_export, v
 
 pytestmark = pytest.mark.real_defaults
 
-PAGE = Path(__file__).parents[3] / "docs" / "reference" / "how-close.md"
+PAGE = Path(__file__).parents[3] / "docs" / "internals" / "measurements.md"
+SUMMARY = PAGE.parents[1] / "reference" / "how-close.md"
 SPAN = re.compile(r" at (\d+)–(\d+) s")
 
 #: Longer than every timer and the boot of a host that has reset.
@@ -155,7 +156,7 @@ def test_the_page_has_these_situations_and_counts_them():
         assert list(rows) == list(situations)
         same = [cells[-1] for cells in rows.values()]
         counts = " | ".join(str(same.count(each)) for each in ("yes", "outcome only", "no"))
-        assert f"| {platform} | {counts} |" in PAGE.read_text("utf-8")
+        assert f"| {platform} | {counts} |" in SUMMARY.read_text("utf-8")
 
 
 @pytest.mark.parametrize(

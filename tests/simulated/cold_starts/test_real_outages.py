@@ -1,4 +1,4 @@
-"""Reports of real outages, replayed as the page "How close is it?" shows them.
+"""Reports of real outages, replayed as the page "Measurements" shows them.
 
 Each test asserts the outcome of its run, also where the real outcome was another one. It then
 compares the figures of that run with the column "here". The page has the sources, and says which
@@ -30,7 +30,7 @@ from tests.support.availability.cold_starts import (
 
 pytestmark = pytest.mark.real_defaults
 
-PAGE = Path(__file__).parents[3] / "docs" / "reference" / "how-close.md"
+PAGE = Path(__file__).parents[3] / "docs" / "internals" / "measurements.md"
 
 MINUTE_S = 60
 #: The instant of every fault.

@@ -1,4 +1,4 @@
-# Real migrations for docs/reference/how-close.md, which has their sources.
+# Real migrations for docs/internals/measurements.md, which has their sources.
 # real: the mean of two runs of scripts/qemu_oracle.py, or published figures.
 # model: the settings here. accept: limits, which were chosen after the measurements.
 idle:

@@ -7,7 +7,7 @@ import yaml
 
 from tests.support.migration.patching import ended, running
 
-PAGE = Path(__file__).parents[3] / "docs" / "reference" / "how-close.md"
+PAGE = Path(__file__).parents[3] / "docs" / "internals" / "measurements.md"
 ROWS = yaml.safe_load(Path(__file__).with_name("measured.yaml").read_text("utf-8"))
 
 
