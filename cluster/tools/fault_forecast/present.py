@@ -1,4 +1,14 @@
-"""Present state of a running datacenter, as datacenters that a simulation can launch."""
+"""Present state of a running datacenter, as datacenters that a simulation can launch.
+
+These aren't copied:
+
+- snapshots, templates, unattached volumes, disk contents, and the age of replicated disk copies;
+- operations in progress, such as migrations, rolling maintenance and service takeovers, and changes
+  that wait for a restart;
+- scheduled VM creation, deletion and hibernation;
+- replication to the other site, and VMs that have moved there, which count as responding;
+- alarms, clients added after launch, load bursts, and the loss of a guest cluster's shared volumes.
+"""
 
 from __future__ import annotations
 

@@ -397,7 +397,8 @@ class FaultKind(StrEnum):
                 state="slowed down",
             ),
             effect="a host loses `percent` of the CPU capacity available to its VMs",
-            details="Several faults on the same host add up.",
+            details="Several faults on the same host add up. The VRM isn't notified, and still "
+            "places VMs based on the host's full capacity.",
             parameters=StolenCpu,
             outlasts_stops=True,
             example={"percent": 50},
@@ -587,7 +588,9 @@ class FaultKind(StrEnum):
                 state="bandwidth limited",
             ),
             effect="links are limited to `bandwidth`, shared by all their messages",
-            details="The limit applies to each direction of each link, on each plane.",
+            details="The limit applies to each direction of each link, on each plane. In a live "
+            "datacenter, requests can use all of it. In a simulation, they share it with "
+            "responses.",
             targets=ENDS,
             parameters=BandwidthLimit,
             example={"bandwidth": "1Mbit/s"},

@@ -57,7 +57,17 @@ _VISHWANATH = "Vishwanath and Nagappan, SoCC 2010"
 _HALF_AN_HOUR = LogNormal(30 * MINUTE_S, 1.0)
 
 #: Defaults by kind of fault, and for racks, the management network, and hosts without storage.
-#: docs/guides/survey.md has the figures behind them.
+#: One repair in twenty takes over five times the median. The papers, from secondary sources:
+#:
+#: - Birke et al., "Failure Analysis of Virtual and Physical Machines": 0.26 failures a year per
+#:   server and 0.16 per VM, 35 % of them unexpected reboots. Half of the hardware tickets stayed
+#:   open for over 8.3 h, and half of the power tickets for over 50 min. The 10 min are assumed.
+#: - Vishwanath and Nagappan, "Characterizing Cloud Computing Hardware Reliability": 8 % of more
+#:   than 100,000 servers had a part replaced in a year.
+#: - Ford et al., "Availability in Globally Distributed Storage Systems": a rack's mean time to
+#:   failure was 10.2 years.
+#: - Gill et al., "Understanding Network Failures in Data Centers": each year, 5 % of rack switches
+#:   and 10 % of the switches above them fail.
 DEFAULTS: Mapping[str, Sequence[Rate]] = {
     each[0].kind: each
     for each in (

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from cluster.cli.manual import pages
 from cluster.files.datacenter import load
 from cluster.tools.survey.analysis.failures import Failure, failures_of
 from cluster.tools.survey.analysis.services import services_of
@@ -15,7 +16,6 @@ from cluster.tools.survey.costs.rates import ALIKE, DEFAULTS, THE_FILE, YEAR_S, 
 from cluster.tools.survey.costs.sources import sources_of
 from fusion.spec import Datacenter
 
-MANUAL = Path(__file__).parents[4] / "docs" / "guides/survey.md"
 DAY_S = 86_400.0
 
 FILE = """
@@ -99,7 +99,7 @@ def test_kinds_that_are_not_tried_count_as_one_that_is(path: Path) -> None:
 def test_the_manual_has_every_default() -> None:
     rows = [
         re.split(r" *\| *", line.strip("| "))
-        for line in MANUAL.read_text(encoding="utf-8").splitlines()
+        for line in pages.read("survey#how-often-parts-fail").splitlines()
         if line.startswith("|")
     ]
     explained = {
