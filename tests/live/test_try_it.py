@@ -18,8 +18,7 @@ from tests.support.manual.page_steps import Command, steps_of
 
 pytestmark = pytest.mark.real_defaults
 
-#: The page on the model describes no capability, so there is nothing to try.
-PAGES = sorted({file.stem for file in (ROOT / "docs" / "features").glob("*.md")} - {"model"})
+PAGES = sorted({file.stem for file in (ROOT / "docs" / "features").glob("*.md")})
 
 COMMON_QUESTIONS = pages.read("chaos#common-questions")
 QUESTIONS = [each.anchor for each in markup.sections(COMMON_QUESTIONS) if each.level == 3]

@@ -14,10 +14,7 @@ pytestmark = pytest.mark.real_defaults
 REFERENCE = Path(__file__).parents[4] / "docs" / "reference/datacenter-file.md"
 KEYS = REFERENCE.with_name("file-keys.md").read_text(encoding="utf-8")
 #: Pages whose examples are whole files too.
-PAGES = [
-    REFERENCE,
-    *(pages()[name] for name in ("worked-studies", "scheduling")),
-]
+PAGES = [REFERENCE, pages()["model"]]
 EXAMPLES = [
     example
     for page in PAGES

@@ -128,7 +128,8 @@ def test_the_manual_has_all_keys_with_their_defaults(tmp_path: Path) -> None:
     keys = pages.read("file-keys#traffic")
     defaults = dict(re.findall(r"^\| `(\w+)` \| .+? \| `?(.+?)`? \|", keys, re.MULTILINE))
     assert {*defaults} == {*Traffic.key_names()}
-    (example,) = re.findall(r"```yaml\n(.*?)```", pages.read("traffic"), re.DOTALL)
+    section = pages.read("network#traffic-between-vms")
+    (example,) = re.findall(r"```yaml\n(.*?)```", section, re.DOTALL)
     path = tmp_path / "manual.yaml"
     path.write_text(f"{MANUAL}\n{example}", encoding="utf-8")
     traffic = load(str(path)).traffic
