@@ -24,6 +24,19 @@ _HEAD = """\
 
 This page lists everything available through `from cluster import …`.
 For an introduction, see [the library guide](../guides/library.md).
+
+The library doesn't replace any functions, loggers, signal handlers or environment variables, and
+doesn't print anything; it logs to the `fusion` logger. Its ports keep working if you mock `time` or
+use freezegun. It limits gRPC logging to errors, unless you open a gRPC channel or server first, or
+set `GRPC_VERBOSITY`.
+
+Ctrl-C or pytest-timeout interrupts the current call at the next emulated second, and you can
+continue the simulation afterwards. If your own policy is blocking, only a second Ctrl-C interrupts
+it. A policy must not import a module that starts the simulation on import.
+
+With `multiprocessing`, prefer the `spawn` start method. A forked child gets copies of the parent's
+simulations, except those with open ports or real programs. It can't use gRPC if the parent has a
+launched or connected datacenter.
 """
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from tests.manual.test_pages import DOCS, ROOT, TEXTS
+from tests.manual.test_pages import DOCS, ROOT, TEXTS, prose
 
 #: Commands and options, which stand in code as messages do.
 COMMAND = re.compile(r"fusion |kubectl |sudo |ray |helm |-")
@@ -16,7 +16,8 @@ VARIABLE = re.compile(r"\S*\d\S*|\b(?:demo|big|default)\b|[:;,.()…]")
 
 def phrases(page: str) -> Iterator[str]:
     """Yield each constant part of a quoted message that has at least three words."""
-    for quoted in (*re.findall(r"`([^`]+)`", page), *re.findall(r"^    (\S.*)", page, re.M)):
+    inline = re.findall(r"`([^`]+)`", prose(page))
+    for quoted in (*inline, *re.findall(r"^    (\S.*)", page, re.M)):
         if not COMMAND.match(quoted):
             yield from (part.strip() for part in VARIABLE.split(quoted) if len(part.split()) >= 3)
 

@@ -4,6 +4,10 @@ A sync waits for a write that the VM's host sends to the array afterwards. The w
 back takes longer than a healthy write, though. So while the disk is *healthy*, a sync only waits
 for the duration of the last write, and writes go on as samples. The supervisor ends that before
 each fault of storage. A late sample ends it too, for all other causes.
+
+Two limits follow. If storage stalls without an injected fault, as in an array switchover, syncs
+still succeed for up to 1 s. An IOPS limit above 50 applies to each syncing thread separately, not
+to their total.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 The answer comes from trials of HA's own placement. These are costly, so they run only while metrics
 are read, only after a change, and at most once a minute. They change nothing in the VRM.
+
+The answer is also no if losing a host would take out the quorum, a pool or a VRM that HA needs, or
+if an HA VM is bound to its host. A cluster without HA VMs has no answer.
 """
 
 from __future__ import annotations

@@ -1,4 +1,6 @@
 # Patroni's ttl is 20 s. Requires --run-programs.
+# No watchdog resets db-1, so it wakes up as a second primary. It may demote itself, or take the
+# leader key back, in which case db-2 discards writes that it had already acknowledged.
 experiment: a-long-hang-under-patroni
 question: Does Patroni promote the replica when the primary's host hangs for longer than the ttl?
 scenario: patroni

@@ -1,5 +1,6 @@
 # The primary keeps acknowledging writes while Sentinel promotes a replica. Once the fault is
 # healed, the old primary becomes a replica and discards those writes. Requires --run-programs.
+# To limit the loss, add 'min-replicas-to-write 1' and 'min-replicas-max-lag 2' to redis.conf.
 experiment: the-redis-primary-is-cut-off
 question: Which acknowledged writes does Redis lose when its primary can only reach its client?
 scenario: redis
