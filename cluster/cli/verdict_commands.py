@@ -18,7 +18,6 @@ _CHECKS = (
     ("validate",),
     ("audit",),
     ("volume", "audit"),
-    ("task", "wait"),
     ("task", "watch"),
 )
 
