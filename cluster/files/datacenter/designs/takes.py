@@ -39,8 +39,6 @@ def assign(
 ) -> dict[str, str]:
     """Return the one of ``takers`` that gets each of ``old``, and remove their key ``takes``.
 
-    Of several patterns in ``takes`` that match, the first wins.
-
     It is a mistake if one that is ``needed`` is left over. It then goes to the first, so that the
     other mistakes of the file are found too.
     """
