@@ -2,6 +2,8 @@
 
 The model moves no load between VMs, so such a service still answers. The load is calculated from
 the workloads of the members: one that is down has none to measure, and skipped time has no samples.
+Balanced groups share the sum of these loads. In other groups, the largest survivor carries the load
+of the busiest member. Sizes and workloads come from the file, whatever operations have changed.
 """
 
 from __future__ import annotations
