@@ -65,10 +65,10 @@ SECTIONS = {
     ),
     **_on(
         "vm",
-        VmDown="A VM that should be running is frozen by its host, not responding, restarting, "
-        "off after a failure, or waiting for VMs that its guest depends on. The alert and `fusion "
-        "status` show what it is waiting for. VMs that an operator has stopped, paused or "
-        "hibernated are ignored.",
+        VmDown="A VM that should be running is frozen by its host, not responding, unreachable, "
+        "restarting, off after a failure, or waiting for VMs that its guest depends on. The alert "
+        "and `fusion status` show what it is waiting for. VMs that an operator has stopped, paused "
+        "or hibernated are ignored.",
         VmRestarted="HA recently restarted a VM. `fusion failover list` shows the causes of its "
         "downtime, and `fusion client list` shows the effect on clients.",
         GuestFaulty="A guest has hung or crashed, and won't be rebooted automatically. Reboot the "
