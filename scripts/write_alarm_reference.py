@@ -19,7 +19,8 @@ _HEAD = """\
 
 # List of alarms
 
-These are all of the VRM's [alarms](../guides/observability.md), grouped by the first part of the name.
+These are all of the VRM's [alarms](../guides/observability.md#alarms), grouped by the first part of
+the name.
 
 - A warning or error event raises the alarm with the same name. Usage alarms are raised by
   [thresholds](../guides/observability.md#thresholds), which also set their level.

@@ -18,8 +18,8 @@ _HEAD = """\
 # Fault kinds
 
 This page lists all faults that you can inject: [by hand](../guides/chaos-live.md), in an
-[experiment](../guides/chaos.md), in a [branch](../guides/simulation.md) of a run, or at random with a
-datacenter file's [`faults`](datacenter-file.md#faults) key. Parameters have the same name
+[experiment](../guides/chaos.md), in a [branch](../guides/simulation.md) of a run, or at random
+with a datacenter file's [`faults`](datacenter-file.md#faults) key. Parameters have the same name
 everywhere: `--percent 50` on the command line is `percent: 50` in a file.
 """
 
