@@ -139,7 +139,7 @@ def test_rates_are_taken_over_four_scrapes(interval: str, seconds: int, operator
     manifests = rendered({**KEYS_GIVEN, "monitoring": monitoring})
     kind, rules = ("PrometheusRule", "spec") if operator else ("ConfigMap", "data")
     window_s = max(60, 4 * scrape_s)
-    ranges = {f"{window_s}s", f"{5 * window_s}s", "1d"}  # the last one finds the last known value
+    ranges = {f"{window_s}s1ms", f"{5 * window_s}s1ms", "1d1ms"}  # a day has the last known value
     for name in ("alerts", "recordings"):
         text = json.dumps(named(manifests, kind, f"{RELEASE}-rules-{name}")[rules])
         assert set(re.findall(r"\[([^][{}\"]+)\]", text.replace("[.]", ""))) == ranges

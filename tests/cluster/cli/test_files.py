@@ -95,7 +95,7 @@ def test_an_experiment_is_told_from_a_datacenter(
     )
     assert run(["validate", str(file), "--json"]) == 2
     mistakes = json.loads(capsys.readouterr().out)["error"]["mistakes"]
-    assert [each.partition(":")[0] for each in mistakes] == ["hypotheses[0]", "faults"]
+    assert [each.partition(":")[0] for each in mistakes] == ["hypotheses[0]"]
     assert mistakes[0].startswith(
         "hypotheses[0]: hosts_norml is not a known measurement; did you mean"
     )

@@ -81,7 +81,8 @@ def test_a_fault_as_the_first_step_counts_for_a_client_without_a_service():
 
 def test_all_is_not_well_while_a_client_has_never_had_an_answer():
     source = HOSTS | {"vms": [vm("db", "h1", start=False)], "clients": [{"vms": "all"}]}
-    with Datacenter.simulate(source | {"networks": {}}) as dc, dc.fault("closed_port", "db"):
+    # The VRM would know of a closed port, and call that an outage.
+    with Datacenter.simulate(source) as dc, dc.fault("partition", "h*", planes=["service"]):
         dc.vms["db"].start()
         for waited_s, is_named in ((8, False), (5, True)):
             dc.run(waited_s)

@@ -49,5 +49,6 @@ def _rest(dc: Datacenter) -> list[object]:
         dc.now >= began_s + 1,
         alarm.object_class,
         [row["name"] for row in dc.hosts.to_dicts()],
+        [row["name"] for row in dc.vms.to_dicts()],
         sorted(dc.events.to_dicts()[0]),
     ]

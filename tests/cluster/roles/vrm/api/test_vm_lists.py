@@ -139,6 +139,7 @@ VM_CHANGES: dict[str, Callable[[Operator], str]] = {
     "guest_fault": _set(guest_fault=common_pb2.GUEST_FAULT_HANG),
     "at_restart": _set(at_restart=_order(4)),
     "failing_over": _set(failing_over=True),
+    "health": _set(guest_fault=common_pb2.GUEST_FAULT_HANG),
     "given_up_for": _of_vm(
         lambda operator, vm: operator.inventory.vm_states.set_given_up(vm, "san-1")
     ),

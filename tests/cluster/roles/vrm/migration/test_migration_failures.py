@@ -137,8 +137,8 @@ def test_a_destination_that_dies_before_the_hand_over_costs_only_the_migration()
         await dies(stage, "cna-02")
         await stage.world.host_is("cna-02", FAULTY)
         await source.take(1, 1)
-        source.says(order.migration, phase=STAYED, epoch=1, reason="cna-02 is gone")
-        assert (await stage.world.end(task)).reason == "cna-02 is gone"
+        source.says(order.migration, phase=STAYED, epoch=1, reason="no connection")
+        assert (await stage.world.end(task)).reason == "host cna-02 isn't responding"
         await stage.world.state_is("web", RUNNING)
         assert (await stage.vm()).host == "cna-01"
         assert not await stage.world.failovers()
