@@ -85,7 +85,7 @@ def test_every_listing_fits_its_messages(listing: quick_names.Listing) -> None:
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
-        ("st", "status state study"),
+        ("st", "status study state"),
         ("help vm mi", "migrate"),
         ("host maintenance ", "enter exit roll list"),
         ("time -d demo p", "pause"),
