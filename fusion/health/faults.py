@@ -68,8 +68,11 @@ class InjectedFault:
     @property
     def can_act_late(self) -> bool:
         """Whether a silence can begin long after it: some requests pass, or links come up early."""
-        is_intermittent = spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
-        return is_intermittent or self.kind == FaultKind.SWITCH_DOWN
+        return self._is_intermittent or self.kind == FaultKind.SWITCH_DOWN
+
+    @property
+    def _is_intermittent(self) -> bool:
+        return spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
 
     @property
     def healed_s(self) -> float:
@@ -80,8 +83,7 @@ class InjectedFault:
     @property
     def is_permanent(self) -> bool:
         """Whether it acts without a break until somebody heals it."""
-        is_intermittent = spec_of(self.kind).mode is FailureMode.DEGRADED_NETWORK
-        return self.healed_s == math.inf and not is_intermittent
+        return self.healed_s == math.inf and not self._is_intermittent
 
     @property
     def is_severe(self) -> bool:
