@@ -54,7 +54,7 @@ class Rule:
 
     @property
     def written_series(self) -> list[Labels]:
-        """What is known about the labels of the series that it writes."""
+        """The known labels of each series that it writes."""
         if not self.is_alert:
             return [{**self.fixed_labels, "__name__": self.name}]
         labels = {**self.fixed_labels, "alertname": self.name}
