@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from fusion.chaos.faults.kinds import FaultKind
 from tests.browser import recorded
 from tests.browser.browser import Page, needs_chromium
+from tests.browser.simulated import LiveDatacenter
 
 pytestmark = needs_chromium
 
@@ -15,6 +17,20 @@ FITS = "(it => it.scrollWidth <= it.clientWidth && it.scrollHeight <= it.clientH
 
 def fits(page: Page, selector: str) -> bool:
     return bool(page.value(f"{FITS}(document.querySelector('{selector}'))"))
+
+
+def test_faults_and_notes_take_no_height_from_a_view(page: Page, live: LiveDatacenter) -> None:
+    for host in ("cna-02", "cna-03", "cna-04", "cna-05"):
+        live.fail(FaultKind.UPLINK_DOWN, f"{host}.eth0")
+    live.fail(FaultKind.VRM_CRASH, "vrm")
+    live.wait(4)
+    page.open(live.url, width=1280, height=800)
+    for view in VIEWS:
+        page.show(f"{view}?faults=all")
+        page.until(view, f"document.querySelector('.view-{view}') !== null")
+        page.shows("The VRM is not responding", ".notes")
+        assert page.value("document.querySelectorAll('.notes .fault').length") == 5
+        assert page.value("document.querySelector('main').offsetHeight") >= 800 * 2 / 3, view
 
 
 def test_two_runs_open_on_their_comparison_and_each_view_has_room(
