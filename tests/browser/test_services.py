@@ -60,7 +60,7 @@ def test_a_service_that_is_down_is_named_with_its_cause(page: Page, shop: LiveDa
     shop.wait(20)
     page.shows("All 50 services are up", "aside")
     page.show("alarms")
-    page.shows("pair is down after")  # among those that have ended
+    page.shows("pair was down critical", "table.past")
 
 
 def test_a_recorded_run_has_the_services_of_each_second(page: Page, tmp_path: Path) -> None:

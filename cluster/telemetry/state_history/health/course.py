@@ -53,7 +53,7 @@ def conditions_of(
         # Only downtimes say that a service is down, since rows are shifted to match samples.
         state = "up" if row["state"] in SERVICE_DOWN else row["state"]
         yield "measured", (row["name"], state), row["began"] - 0.05, end_of(row["ended"]) - 0.05
-        if state == "unknown" and not row["launching"]:
+        if row["rates"][1]:
             yield "unmeasured", row["name"], row["began"], end_of(row["ended"])
     yield from _service_outages(source, downtimes)
     for gap in source.table("gaps").values():

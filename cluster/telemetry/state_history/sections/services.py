@@ -25,8 +25,8 @@ from fusion.settings.services import ServiceSpec
 class Services:
     """The table ``services``, with a row for each state of a service.
 
-    ``lost`` and ``unmeasured`` are the totals at its beginning. The latest rows are provisional,
-    and may be replaced.
+    ``lost`` and ``unmeasured`` are the totals at its beginning, and ``rates`` what each second
+    adds to them. The latest rows are provisional, and may be replaced.
     """
 
     def __init__(self, gateway: Channel, services: Sequence[ServiceSpec]) -> None:
@@ -85,7 +85,7 @@ class Services:
             "leaders": [[str(group), vm] for group, vm in state.leading(self._services[name])],
             "lost": round(state.lost_s, 3),
             "unmeasured": round(state.unmeasured_s, 3),
-            "launching": state.is_launching,
+            "rates": [round(rate, 6) for rate in state.rates],
         }
 
 

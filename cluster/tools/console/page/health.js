@@ -35,8 +35,8 @@ export function totalsOf(run) {
   return (name, time) => {
     const row = rows.get(name)?.find(({ began, ended }) => began <= time && !isOver(ended, time));
     if (!row) return { lost: 0, unmeasured: 0 };
-    const passed = time - row.began, known = row.state !== "unknown";
-    return { lost: row.lost + (known ? passed * (1 - row.share) : 0), unmeasured: row.unmeasured + (known || row.launching ? 0 : passed) };
+    const passed = time - row.began;
+    return { lost: row.lost + passed * row.rates[0], unmeasured: row.unmeasured + passed * row.rates[1] };
   };
 }
 

@@ -11,7 +11,7 @@
  * `silent` are VMs without answers, each with its host. `cut_off` are members of a majority that reach too few others.
  * @typedef {{ began: number, ended: number | null, name: string, state: string, since: number, reason: string,
  *   silent: [vm: string, host: string][], cut_off: string[], share: number, leaders: [group: string, vm: string][],
- *   lost: number, unmeasured: number, launching: boolean }} Service
+ *   lost: number, unmeasured: number, rates: [lost: number, unmeasured: number] }} Service
  *
  * What a planner proposes. `loads` are those of source and destination before and after it, in per cent.
  * @typedef {{ number: number, cluster: string, action: string, vm_name: string, host: string, destination: string, reason: string,

@@ -137,9 +137,9 @@ function drawServices(c, palette, run, width, top, room, now) {
     c.fillRect(LEFT, y, end - LEFT, LANE - 1);
     c.fillStyle = palette.quiet;
     c.globalAlpha = .3;
-    for (const { began, ended, state, launching } of ours.flatMap((each) => rows.get(each.name) ?? [])) {
+    for (const { began, ended, rates: [, unmeasured] } of ours.flatMap((each) => rows.get(each.name) ?? [])) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
-      if (state === "unknown" && !launching && from < to) c.fillRect(from, y, to - from, LANE - 1);
+      if (unmeasured && from < to) c.fillRect(from, y, to - from, LANE - 1);
     }
     for (const { began, ended, share } of ours.flatMap((each) => each.own)) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));

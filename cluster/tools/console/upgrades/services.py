@@ -16,7 +16,7 @@ from typing import Any
 from cluster.telemetry.state_history.source import Document, Row, Source, end_of, written
 from fusion.availability.services.outages import OutagePeriod, outages
 from fusion.availability.services.silences import Periods
-from fusion.availability.services.states import State
+from fusion.availability.services.states import ServiceState, State
 from fusion.base.periods import joined
 from fusion.settings.services import (
     GroupKind,
@@ -44,6 +44,14 @@ def add_service_totals(document: Document) -> None:
         ]
         exact.sort(key=itemgetter("began"))
         document["tables"]["services"] = {str(key): row for key, row in enumerate(exact)}
+
+
+def add_service_rates(document: Document) -> None:
+    for row in document["tables"].get("services", {}).values():
+        state = ServiceState(
+            state=State(row["state"]), share=row["share"], is_launching=row["launching"]
+        )
+        row["rates"] = list(state.rates)
 
 
 def _exact_rows(

@@ -14,7 +14,7 @@ from cluster.telemetry.state_history.source import Document, Row, launch_end_s, 
 from cluster.telemetry.state_history.states import VmDisplayState
 from cluster.tools.console.upgrades.accounts import add_accounts
 from cluster.tools.console.upgrades.events import add_takeovers
-from cluster.tools.console.upgrades.services import add_service_totals
+from cluster.tools.console.upgrades.services import add_service_rates, add_service_totals
 from fusion.base.host_names import HostNames
 
 _DROP_REASONS = {
@@ -112,5 +112,5 @@ _STEPS: Mapping[int, Sequence[Callable[[Document], None]]] = {
         add_service_totals,
         add_accounts,
     ),
-    2: (_add_display_states,),
+    2: (_add_display_states, add_service_rates),
 }

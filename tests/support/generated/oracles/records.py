@@ -60,6 +60,5 @@ def _total_at(rows: list[Row], at_s: float) -> float:
     """Return the lost time of a service as ``totalsOf`` of the page does."""
     for row in rows:
         if row["began"] <= at_s < (row["ended"] or math.inf):
-            losing = 0.0 if row["state"] == "unknown" else 1.0 - row["share"]
-            return row["lost"] + losing * (at_s - row["began"])
+            return row["lost"] + row["rates"][0] * (at_s - row["began"])
     return 0.0
