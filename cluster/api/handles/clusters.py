@@ -5,7 +5,7 @@ from __future__ import annotations
 from cluster.api.connection import Connection, only
 from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.hosts import Host
-from cluster.api.handles.records import Fields, Record, Records
+from cluster.api.handles.records import Fields, Json, Record, Records
 from cluster.api.operations.clusters import cluster_details, cluster_row, cluster_with_hosts
 from cluster.api.operations.down_vms import checked_clusters
 from cluster.api.operations.hosts import host_row
@@ -106,8 +106,14 @@ class ClusterDetails(ClusterSummary):
 class Cluster(ClusterFields, Handle):
     """A cluster of hosts."""
 
+    _of_outages = "vms_up", "vms_down"
+
     async def _read(self, connection: Connection) -> Row:
-        found = await checked_clusters(connection, [self._key])
+        return cluster_row(only(await connection.clusters([self._key]), "cluster", self._name))
+
+    def to_dict(self) -> dict[str, Json]:
+        """Return the object as its command prints it with ``--json``."""
+        found = self._driver.read(lambda it: checked_clusters(it, self._key))
         return cluster_row(only(found, "cluster", self._name))
 
     @property
@@ -129,10 +135,14 @@ class Clusters(Collection[Cluster]):
     _counted = "cluster"
 
     async def _read(self, connection: Connection) -> list[Row]:
-        return [cluster_row(each) for each in await checked_clusters(connection)]
+        return [cluster_row(each) for each in await connection.clusters()]
 
     async def _read_named(self, connection: Connection, name: str) -> list[Row]:
-        return [cluster_row(each) for each in await checked_clusters(connection, [name])]
+        return [cluster_row(each) for each in await connection.clusters([name])]
+
+    def to_dicts(self) -> list[dict[str, Json]]:
+        """Return all objects as their command lists them with ``--json``."""
+        return [cluster_row(each) for each in self._driver.read(checked_clusters)]
 
 
 class WithClusters(Driven):

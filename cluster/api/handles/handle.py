@@ -34,6 +34,8 @@ class Handle(Driven, Fields):
 
     #: Key of its rows that identifies it.
     _identity: ClassVar[str] = "name"
+    #: Attributes that depend on outages, which take longer to read; only ``to_dict`` has them.
+    _of_outages: ClassVar[tuple[str, ...]] = ()
 
     def __init__(self, driver: Driver, row: Row) -> None:
         super().__init__(driver)
@@ -52,8 +54,8 @@ class Handle(Driven, Fields):
     def _row(self) -> Row:
         return self._driver.read(self._read)
 
-    def _field(self, name: str) -> object:
-        value = super()._field(name)
+    def _field(self, name: str, row: Row | None = None) -> object:
+        value = super()._field(name, self.to_dict() if name in self._of_outages else row)
         self._driver.note_read(f"{self._name}.{name}", value)
         return value
 

@@ -34,9 +34,9 @@ class Fields:
         """Return the object as its command prints it with ``--json``."""
         return copy.deepcopy(self._row())
 
-    def _field(self, name: str) -> object:
+    def _field(self, name: str, row: Row | None = None) -> object:
         # A few rows have keys only where they apply. A test compares all rows with their classes.
-        return _converted(self._row().get(name), fields_of(type(self))[name])
+        return _converted((row or self._row()).get(name), fields_of(type(self))[name])
 
     if not TYPE_CHECKING:  # otherwise a type checker would accept every name
 

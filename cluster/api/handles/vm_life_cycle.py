@@ -26,7 +26,7 @@ __all__ = ["StopMode"]
 class VmHandle(Orderable, VmFields):
     """Part of ``Vm``, and the base of its other parts."""
 
-    _identity = "id"
+    _identity, _of_outages = "id", ("health",)
 
     async def _find(self, connection: Connection, *, shared_memory: bool = False) -> vrm_pb2.Vm:
         try:
@@ -39,13 +39,6 @@ class VmHandle(Orderable, VmFields):
 
     async def _checked(self, connection: Connection) -> vrm_pb2.Vm:
         return (await checked_vms(connection, [await self._find(connection)]))[0]
-
-    def _field(self, name: str) -> object:
-        if name != "health":  # only that needs the outages, which take longer to read
-            return super()._field(name)
-        health = self._driver.read(self._checked).health
-        self._driver.note_read(f"{self._name}.{name}", health)
-        return health
 
     def to_dict(self) -> dict[str, Json]:
         """Return the VM as ``fusion vm list --json`` lists it; ``show()`` adds its settings."""

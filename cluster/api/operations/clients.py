@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 import grpc
 
 from cluster.api import values
@@ -36,14 +38,18 @@ async def read_clients(
     verify: bool = False,
     gaps: bool = False,
     only: str = "",
+    suspected_vms: Collection[str] | None = None,
     limit_s: float = CALL_TIMEOUT_S,
 ) -> list[pb.ReadClientsReply.Client]:
     """Return the record of each client, also of those that have come from a lost site.
 
-    With a name in ``only``, return that one.
+    With a name in ``only``, return that one. With ``suspected_vms``, return only their clients and
+    those that are waiting for an answer.
     Raises ``Unreachable`` where the gateway does not answer.
     """
     request = pb.ReadClientsRequest(verify=verify, gaps=gaps, only=only)
+    if suspected_vms is not None:
+        request.only_waiting, request.suspected_vms[:] = True, sorted(suspected_vms)
 
     async def question(channel: grpc.aio.Channel) -> pb.ReadClientsReply:
         try:

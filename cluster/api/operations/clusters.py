@@ -45,7 +45,7 @@ def cluster_row(cluster: vrm.Cluster) -> Row:
 async def cluster_with_hosts(
     connection: Connection, name: str
 ) -> tuple[vrm.Cluster, list[vrm.Host]]:
-    found = only(await checked_clusters(connection, [name]), "cluster", name)
+    found = only(await checked_clusters(connection, name), "cluster", name)
     return found, await connection.hosts(cluster=name)
 
 

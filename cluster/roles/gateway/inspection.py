@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import math
 import sqlite3
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from typing import NamedTuple
+
+import numpy as np
 
 from cluster.roles.gateway.guest_client import GuestClient
 from cluster.roles.gateway.log import ClientLog
@@ -143,6 +145,17 @@ class GatewayInspection:
     def attempts(self) -> ByClient:
         """Return the attempts of each client, for ``fusion.vms.guest.client_log``."""
         return ByClient(self._log.attempts, len(self.clients))
+
+    def waiting(self, rows: Sequence[int], vms: Container[str]) -> list[int]:
+        """Return those of ``rows`` that may have an open gap, or are clients of ``vms``."""
+        attempts, last_s = self._log.attempts, np.full(len(self.clients), -math.inf)
+        answered = attempts["outcome"] == RequestOutcome.ANSWERED
+        np.maximum.at(last_s, attempts["client"][answered], attempts["ended_s"][answered])
+        waited_s = (self.now_s - last_s).tolist()
+        specs = ((row, self.clients[row]) for row in rows)
+        return [
+            row for row, it in specs if it.vm in vms or waited_s[row] > it.every_s + it.time_limit_s
+        ]
 
     def gaps(self, attempts: Attempts, now_s: float) -> Gaps:
         """Return the times without an answer to the client of ``attempts``, until ``now_s``."""

@@ -77,6 +77,10 @@ class GatewayService(GatewayServicer):
     ) -> pb.ReadClientsReply:
         rows = self._rows(list(request.names), request.only)
         now_s = self._facts.now_s
+        if request.only_waiting:
+            rows = self._facts.waiting(rows, set(request.suspected_vms))
+        if not rows:
+            return pb.ReadClientsReply()
         # Read before the ledgers, which must contain all of their entries.
         attempts, sums = self._facts.attempts(), self._facts.sums
         clients = []

@@ -94,6 +94,7 @@ class HistoryFileWriter:
         if self._history.counts:
             self._flush(len(self._history.index()))
         self.close()
+        self._tables.facts["demand_peaks"] = self._history.demand_peaks
         document = {
             "format": FORMAT,
             "summary": {},  # comes first, so that lists of runs read only this

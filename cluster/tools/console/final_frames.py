@@ -6,13 +6,14 @@ from collections.abc import Callable
 
 import numpy as np
 
-from cluster.telemetry.state_history.accounts.rows import is_outage
+from cluster.telemetry.state_history.accounts.rows import vm_outages
 from cluster.telemetry.state_history.frames import NO_HOST, unpacked
-from cluster.telemetry.state_history.history import History
+from cluster.telemetry.state_history.history import CHUNK, History
 from cluster.telemetry.state_history.source import Document, end_of
 from cluster.telemetry.state_history.states import NOT_ON_HOST, VmDisplayState
 from cluster.telemetry.state_history.stopped_hosts import STOPPING
-from fusion.health.accounts.outage_account import AccountKind
+
+_WITHOUT_HOST = *NOT_ON_HOST, VmDisplayState.ABANDONED
 
 
 class FinalFrames:
@@ -24,9 +25,8 @@ class FinalFrames:
         row_of = {name: int(row) for row, (name, _) in tables.get("vms", {}).items()}
         outages = [
             (row_of[account["name"]], phase["began"], end_of(phase["ended"]))
-            for account in tables.get("accounts", {}).values()
-            if account["kind"] == AccountKind.VM and account["name"] in row_of
-            for phase in filter(is_outage, account["phases"])
+            for account, phase in vm_outages(tables.get("accounts", {}).values())
+            if account["name"] in row_of
         ]
         rows, from_s, to_s = np.array(outages).reshape(-1, 3).T
         accounted = np.unique(rows).astype(np.int64)
@@ -37,26 +37,30 @@ class FinalFrames:
             for host in fault["targets"]
             if fault["kind"] in STOPPING and host in host_row
         ]
-        history = History(hosts)
-        for number, *_ in document["chunks"]:
+        # A record that has its peaks also has current frames, which only outages can change.
+        is_current, peaks = "demand_peaks" in document["facts"], list[list[float]]()
+        counts = list[list[float]]()
+        self._recorded, self._corrected = chunk, dict[int, bytes | None]()
+        for number, first_s, last_s, *_ in document["chunks"]:
+            own = document["counts"][len(counts) : len(counts) + CHUNK]
+            has_marks = any(row[1 + VmDisplayState.UNREACHABLE] for row in own)
+            if is_current and not has_marks and not ((from_s <= last_s) & (first_s < to_s)).any():
+                counts += own
+                continue
+            history = History(hosts)
+            history.demand_peaks = peaks
             for frame in unpacked(chunk(int(number)) or b"", hosts):
-                frame.vm_host[np.isin(frame.vm_state, (*NOT_ON_HOST, VmDisplayState.ABANDONED))] = (
-                    NO_HOST
-                )
+                frame.vm_host[np.isin(frame.vm_state, _WITHOUT_HOST)] = NO_HOST
                 down = rows[(from_s <= frame.time_s) & (frame.time_s < to_s)]
                 stopped = [row for row, began, ended in stops if began <= frame.time_s < ended]
                 # An outage may also have ended earlier than the recorder knew.
                 marked = np.flatnonzero(frame.vm_state == VmDisplayState.UNREACHABLE)
                 frame.vm_state[marked[np.isin(marked, accounted)]] = VmDisplayState.RUNS
                 history.add(frame.with_down(down.astype(np.int64), stopped))
-        document = {
-            **document,
-            "facts": {**document["facts"], "demand_peaks": history.demand_peaks},
-        }
-        if history.counts:
-            document["counts"] = list(history.counts)
-            document["chunks"] = [[*each, 0] for each in history.index()]
-        self.document, self._history = document, history
+            self._corrected[int(number)] = history.chunk(0)
+            counts += history.counts
+        facts = {"demand_peaks": peaks} | document["facts"]
+        self.document = {**document, "facts": facts, "counts": counts or document["counts"]}
 
     def chunk(self, number: int) -> bytes | None:
-        return self._history.chunk(number)
+        return self._corrected.get(number) or self._recorded(number)

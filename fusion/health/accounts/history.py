@@ -44,6 +44,12 @@ class History(NamedTuple):
         ]
 
     @property
+    def not_working(self) -> set[str]:
+        """The VMs with an open outage or wait, whether or not an operator has ordered it."""
+        outages = (it for own in self.record.outages.values() for it in own)
+        return {it.vm for it in (*outages, *self.waits) if it.to_s >= self.now_s}
+
+    @property
     def may_be_down(self) -> bool:
         """Whether any account may be open now. If not, none is, whatever has happened before."""
         if not self.is_complete or any(wait.cuts_off and wait.is_open for wait in self.waits):
@@ -63,7 +69,5 @@ class History(NamedTuple):
         has_failure = any(outage.failures for outage in outages)
         has_gap = any(to_s >= now_s for own in self.gaps.values() for _, to_s in own)
         # A gap that has ended counts on while an outage or a wait that it overlaps lasts.
-        not_working = {outage.vm for outage in outages}
-        not_working.update(wait.vm for wait in self.waits if wait.to_s >= now_s)
-        has_prolonged_gap = any(self.gaps.get(vm) for vm in not_working)
+        has_prolonged_gap = any(self.gaps.get(vm) for vm in self.not_working)
         return has_failure or has_gap or has_prolonged_gap

@@ -2,18 +2,22 @@
 
 import csv
 import json
+from functools import partial
+from unittest.mock import Mock
 
 import pytest
 
 from cluster import Datacenter
+from cluster.api.operations.outage_accounts import clients_with_gaps
 from cluster.cli.sim.summary import _states
 from cluster.cli.terminal.tables import vm_phrase
 from cluster.files.datacenter import load
 from cluster.simulated.runs.meter import Meter
 from cluster.telemetry.state_history.frames import unpacked
-from cluster.telemetry.state_history.history_file import TABLES
+from cluster.telemetry.state_history.history_file import TABLES, HistoryFile
 from cluster.telemetry.state_history.states import VmDisplayState
 from cluster.tools.console.catalog import read
+from cluster.tools.console.final_frames import FinalFrames
 from fusion.errors import FusionError
 from tests.released.interfaces import DATA
 from tests.support.monitoring.page_values import needs_node, page_values
@@ -143,6 +147,37 @@ def test_the_vms_of_a_crashed_host_are_never_shown_as_running(tmp_path):
         "not responding"
     }
     assert read(tmp_path / "run").document["facts"]["demand_peaks"]
+
+
+def test_lists_read_only_the_clients_that_may_show_an_outage():
+    with Datacenter.simulate(SWITCHED | {"clients": [{"vms": "all", "every": "1s"}]}) as dc:
+        with dc.fault("wrong_vlan", "a2"):
+            dc.run(8)
+        dc.fault("guest_hang", "a1")
+        dc.run(8)
+        for suspected in (set(), {"a3"}):
+            clients = dc._driver.read(partial(clients_with_gaps, suspected_vms=suspected))
+            assert {it.vm for it in clients} == {"a1", *suspected}
+        (cluster,) = dc.clusters
+        assert (cluster.vms_up, cluster.vms_down) == (3, 1)
+        assert dc.clusters.to_dicts() == [cluster.to_dict()] == dc.status().clusters.to_dicts()
+
+
+def test_only_chunks_with_an_outage_are_corrected(tmp_path):
+    with Datacenter.simulate(TIGHT) as dc:
+        dc.run(70)
+        with dc.fault("guest_hang", "a1"):
+            dc.run(8)
+        dc.run(70)
+        dc.write_run(tmp_path / "run")
+    file = HistoryFile(tmp_path / "run")
+    chunk = Mock(wraps=file.chunk)
+    final = FinalFrames(file.document, chunk)
+    chunk.assert_called_once_with(1)
+    whole = FinalFrames(file.document | {"facts": {}}, file.chunk)
+    assert final.document["counts"] == whole.document["counts"]
+    assert final.document["facts"]["demand_peaks"] == whole.document["facts"]["demand_peaks"]
+    assert [final.chunk(it) for it in range(3)] == [whole.chunk(it) for it in range(3)]
 
 
 def test_the_summary_tells_waiting_vms_from_stopped_ones():

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from cluster.telemetry.state_history.source import Row, end_of, fault_row, written
-from fusion.health.accounts.causes import WaitCause
+from fusion.health.accounts.causes import WaitCause, is_outage
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.silences import with_ends
@@ -75,9 +75,10 @@ def account_row(outage: OutageAccount, facts: Facts, estimates: Sequence[Row]) -
     }
 
 
-def is_outage(phase: Row) -> bool:
-    """Return whether a VM should have been running in a phase: no operator had stopped it."""
-    return bool(phase["cause"] != WaitCause.ORDER)
+def vm_outages(accounts: Iterable[Row]) -> list[tuple[Row, Row]]:
+    """Return each phase in which a VM was down, after its account."""
+    of_vms = (row for row in accounts if row["kind"] == AccountKind.VM)
+    return [(row, phase) for row in of_vms for phase in row["phases"] if is_outage(phase["cause"])]
 
 
 def phase_row(cause: WaitCause, text: str, from_s: float, to_s: float, weight: float = 1.0) -> Row:

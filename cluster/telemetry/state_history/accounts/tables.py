@@ -10,7 +10,7 @@ from cluster.telemetry.state_history.accounts.fact_sources import FactSources, H
 from cluster.telemetry.state_history.accounts.rows import (
     account_row,
     estimate_row,
-    is_outage,
+    vm_outages,
     wait_row,
 )
 from cluster.telemetry.state_history.accounts.totals import AccountTotals
@@ -79,9 +79,8 @@ class AccountTables:
 
     def down_vms(self) -> set[str]:
         """Return the VMs with an open outage, as of the last calculation."""
-        lasting = (row for row in self._unsettled.values() if row["ended"] is None)
-        of_vms = (row for row in lasting if row["kind"] == AccountKind.VM)
-        return {row["name"] for row in of_vms if is_outage(row["phases"][-1])}
+        outages = vm_outages(self._unsettled.values())
+        return {row["name"] for row, phase in outages if phase["ended"] is None}
 
     def figures(self) -> OutageFigures:
         """Return the sums of all accounts, as of their last calculation."""

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from operator import itemgetter
 from typing import Any
 
-from cluster.telemetry.state_history.accounts.rows import is_outage
+from cluster.telemetry.state_history.accounts.rows import vm_outages
 from cluster.telemetry.state_history.source import Source, end_of
 from fusion.health.accounts.outage_account import AccountKind
 
@@ -41,9 +41,8 @@ def _of_vms(source: Source) -> dict[str, Series]:
     """
     changes = Counter[float]()
     names = {name for name, _ in source.table("vms").values()}  # guest clusters have accounts too
-    for row in source.table("accounts").values():
-        is_of_vms = row["kind"] == AccountKind.VM and (row["name"] in names or "vms" in row)
-        for phase in filter(is_outage, row["phases"] if is_of_vms else ()):
+    for row, phase in vm_outages(source.table("accounts").values()):
+        if row["name"] in names or "vms" in row:
             changes[phase["began"]] += row.get("vms", 1)
             changes[end_of(phase["ended"])] -= row.get("vms", 1)
     found: dict[str, Series] = {"down": [], "peak": [], "lost": [], "recovery": []}
