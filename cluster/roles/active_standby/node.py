@@ -361,7 +361,8 @@ class PairNode:
                 if left_s > 0:
                     replica.released.clear()
                     with suppress(TimeoutError):
-                        async with self._clock.timeout(left_s):
+                        # In virtual time, a wait of more than a lease counts as work under way.
+                        async with self._clock.timeout(min(left_s, self._times.lease_s)):
                             await replica.released.wait()
                     continue
                 present = await witness.read()

@@ -18,6 +18,7 @@ from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayStub
 from cluster.runtime.network import Plane
 from cluster.simulated.chaos import FaultRunner
+from cluster.simulated.runs.activity import Activity
 from cluster.simulated.world.active_standby import SimulatedPair
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, LinkImpairment, Parameters
@@ -109,6 +110,13 @@ def test_the_shortest_lease_outlasts_a_takeover_at_any_instant(kind: FaultKind) 
             there.wait(10.0 + 1 / 12)
             assert active(there) == (B, A)[turn % 2]
         assert set(warnings(there)) <= {"array.takeover", "array.alone"}
+
+
+def test_a_standby_with_a_slow_takeover_does_not_keep_the_datacenter_busy() -> None:
+    slow = tuple(replace(array, takeover_s=45.0) for array in PAIRED.arrays)
+    with paired(replace(PAIRED, arrays=slow, clients=())) as there:
+        activity = Activity(there.world, extrapolates=False)
+        there.until(lambda: activity.busy() is None, "quiet")
 
 
 def test_without_its_standby_the_array_goes_on_alone() -> None:
