@@ -6,9 +6,10 @@ from collections import defaultdict
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 from itertools import pairwise
+from statistics import fmean
 
 from fusion.base.names import some_of
-from fusion.base.periods import Period
+from fusion.base.periods import Period, without
 from fusion.chaos.experiment.evidence import (
     ClientResult,
     Finding,
@@ -179,31 +180,39 @@ def starved_without_delay(condition: Condition, run: Run) -> list[str]:
 
 
 def why_load_is_unproved(condition: Condition, run: Run, value: float) -> str:
-    """Return a clause if loads could have broken ``condition`` while no VRM reported them."""
+    """Return a clause if loads could have broken ``condition`` while they were not reported."""
     # After a failover, the VRM of the other site reports the loads.
     is_of_loads = condition.figure in (READY_SHARE, LONGEST_OVERLOAD)
     if not is_of_loads or run.site_takeovers or not run.lasted_s:
         return ""
     unmeasured = (pair for pair in pairwise(run.samples) if "hosts_on" not in pair[0].values)
-    unmeasured_s = sum(after.at_s - sample.at_s for sample, after in unmeasured)
-    if condition.figure == LONGEST_OVERLOAD:
-        return _why_overload_is_unproved(condition, run, unmeasured_s)
-    share = unmeasured_s / run.lasted_s
-    if condition.holds(value * (1.0 - share) + share):
-        return ""
-    return f"the VRM reported no loads for {format_seconds(unmeasured_s)}"
-
-
-def _why_overload_is_unproved(condition: Condition, run: Run, without_vrm_s: float) -> str:
-    """Return a clause on a host whose unreported time could have joined its overloads."""
-    stopping = [fault for fault in run.faults if spec_of(fault.kind).stops_target]
-    unreported_s = {span.entity: without_vrm_s for span in run.states if span.state in _OF_HOSTS}
-    for span in run.states:
-        faults = (it for it in stopping if it.began_s <= span.from_s <= it.ended_s)
-        if span.state in _CUT_OFF and not any(span.entity in it.targets for it in faults):
-            unreported_s[span.entity] += span.to_s - span.from_s
-    for host, gap_s in unreported_s.items():
-        overloads_s = sum(it.host_overload_s for it in run.shortages if it.worst.name == host)
-        if gap_s and not condition.holds(gap_s + overloads_s):
+    without_vrm_s = sum(after.at_s - sample.at_s for sample, after in unmeasured)
+    cut_off_s = _cut_off_s(run)
+    for host in sorted(cut_off_s, key=lambda name: -cut_off_s[name]):
+        gap_s = without_vrm_s + cut_off_s[host]
+        if condition.figure == LONGEST_OVERLOAD:
+            worst = gap_s + sum(it.host_overload_s for it in run.shortages if it.worst.name == host)
+        else:  # the VMs of a pattern may all be on this host
+            blind_s = gap_s if condition.pattern else without_vrm_s + fmean(cut_off_s.values())
+            worst = value + (1.0 - value) * blind_s / run.lasted_s
+        if gap_s and not condition.holds(worst):
+            if not cut_off_s[host]:
+                return f"the VRM reported no loads for {format_seconds(gap_s)}"
             return f"host {host}'s load wasn't reported for {format_seconds(gap_s)}"
     return ""
+
+
+def _cut_off_s(run: Run) -> dict[str, float]:
+    """Return, for each host, the time in which its VMs may have run without reports."""
+    stopping = [fault for fault in run.faults if spec_of(fault.kind).stops_target]
+    seconds = {span.entity: 0.0 for span in run.states if span.state in _OF_HOSTS}
+    for span in run.states:
+        if span.state in _CUT_OFF:
+            stopped = [  # only after a hang do its VMs go on
+                (it.began_s, it.ended_s if spec_of(it.kind).mode is FailureMode.HANG else span.to_s)
+                for it in stopping
+                if span.entity in it.targets and it.ended_s >= span.from_s
+            ]
+            running = without([(span.from_s, span.to_s)], stopped)
+            seconds[span.entity] += sum(to_s - from_s for from_s, to_s in running)
+    return seconds

@@ -69,6 +69,18 @@ def test_an_overload_is_unproved_while_no_loads_are_reported(tmp_path, silence):
     assert judgements(evidence) == ["inconclusive"]
 
 
+@pytest.mark.parametrize(
+    ("stop", "expected"),
+    [([], "inconclusive"), (["host_hang"], "inconclusive"), (["host_crash"], "pass")],
+)
+def test_loads_are_unproved_while_the_vms_of_a_silent_host_run(tmp_path, stop, expected):
+    faults = [fault(kind, 1, lasts=4) for kind in stop]
+    faults += [fault("partition", 2, peers="vrm", planes=["management"], lasts=35)]
+    limits = ["ready_share <= 5%", "longest_overload_s <= 10s"]
+    evidence = simulate(tmp_path, hot_spot("manual"), faults, 40, expectations=limits)
+    assert judgements(evidence) == [expected] * 2
+
+
 @pytest.mark.parametrize("when", ["edge", "continuous", "start"])
 def test_a_hypothesis_on_normal_operation_can_fail(tmp_path, when):
     evidence = simulate(tmp_path, {}, [], 4, hypotheses=[{"that": "hosts_on <= 2", "when": when}])
