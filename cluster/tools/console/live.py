@@ -34,6 +34,8 @@ log = Logger(__name__)
 KEPT_S = 3600.0
 MOST_BYTES = 64e6
 PERIOD_S = 1.0
+#: Real seconds' worth of time without a sample that count as a jump, as by ``fusion time advance``.
+JUMP_S = 5.0
 
 
 TableReader = Callable[[Patch], Awaitable[None]]
@@ -111,6 +113,7 @@ class LiveState:
         for name, read in self._facts.items():
             if read and (facts := read()) != self._tables.facts.get(name):
                 sample.patch.facts[name] = facts
+        self._add_jump(sample.patch, now_s)
         self._whole = b""
         if sample.hosts:
             self._about |= sample.hosts
@@ -133,6 +136,13 @@ class LiveState:
             changes["chunks"] = chunks
         self.pages.send((json_record(CHANGES, changes) if changes else b"") + frame)
         self._recorder.sampler.forget_before(self.history.first_s)
+
+    def _add_jump(self, patch: Patch, now_s: float) -> None:
+        """Add a row if more time has passed since the last sample than its speed explains."""
+        times = (facts.get("time", {}) for facts in (self._tables.facts, patch.facts))
+        speed = max(1.0, *(each.get("speed", 1.0) for each in times))
+        if JUMP_S * speed < now_s - self._sampled_s < math.inf:
+            patch.tables["jumps"] = {str(now_s): {"began": self._sampled_s, "ended": now_s}}
 
     def _add_health(self, patch: Patch) -> None:
         """Add what the last sample has changed of health to its ``patch``, and to the tables."""

@@ -49,8 +49,6 @@ const KEPT = 900, KEPT_BYTES = 48e6;
 const MOST_COUNTS = 4000;
 /** Frames that a page gets of the time before it was opened, in chunks of a minute. */
 const BACK = 5;
-/** Real seconds' worth of time without a sample that count as a jump. */
-const JUMP = 5;
 /** Instants with which a row of a table is over. */
 const ENDS = ["ended", "cleared", "running"];
 
@@ -173,15 +171,15 @@ export class Run {
     return Math.max(this.last, Number(this.last.toFixed(1)), Number(this.last.toFixed(3)));
   }
 
-  /** Whether time has jumped after the sample in `row` of `counts`, as with `fusion time advance`. Records skip only quiet time. @param {number} row */
+  /** Whether time has jumped after the sample in `row` of `counts`, as with `fusion time advance`. @param {number} row */
   jumpsAfter(row) {
-    const { counts, about } = this;
-    return this.live && !counts[row]?.at(-1) && counts[row + 1]?.[0] - counts[row]?.[0] > JUMP * Math.max(1, about.time?.speed ?? about.speed);
+    const { counts, about } = this, between = (counts[row]?.[0] + counts[row + 1]?.[0]) / 2;
+    return !counts[row]?.at(-1) && (about.jumps ?? []).some((/** @type {{ began: number, ended: number }} */ it) => it.began < between && between < it.ended);
   }
 
   /** The instants of the samples around `time`, if it is within a jump. @param {number} time */
   jumpAt(time) {
-    if (!this.live) return null;
+    if (!this.about.jumps) return null;
     const { counts } = this, row = counts.findLastIndex(([at]) => at < time - 1);
     return this.jumpsAfter(row) && time < counts[row + 1][0] ? [counts[row][0], counts[row + 1][0]] : null;
   }
