@@ -24,4 +24,5 @@ LOST = f"max by (cluster, name) ({_KNOWN} or on (name) {IN_OUTAGE})"
 
 #: Numbers by cluster.
 SHOULD_RUN, _UP = _with_health('!="at-rest"'), _with_health('="up"')
-RUNNING = f"(clamp_min({SHOULD_RUN} - count by (cluster) ({LOST}), 0) < {_UP} or {_UP})"
+_STARTED = _with_health('!~"at-rest|starting"')
+RUNNING = f"(clamp_min({_STARTED} - count by (cluster) ({LOST}), 0) < {_UP} or {_UP})"
