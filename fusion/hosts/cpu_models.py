@@ -35,6 +35,14 @@ def has_all_of(generation: str, required: str) -> bool:
     return line == required_line and rank >= required_rank
 
 
+def in_use(started_with: str, offered: str) -> str:
+    """Return the generation whose instructions a running guest may use where ``offered`` applies.
+
+    A guest keeps the features that it was powered on with. If these are unknown, it may use all.
+    """
+    return started_with if has_all_of(offered, started_with) else offered
+
+
 def plain(name: str) -> str:
     """Return the name of a generation without case, blanks and punctuation."""
     return "".join(character for character in name.casefold() if character.isalnum())

@@ -37,6 +37,8 @@ class VmFacts:
     replicas: frozenset[str] = frozenset()
     #: CPU baseline of the cluster that it leaves, if it moves to another one.
     former_baseline: str = ""
+    #: CPU generation that its guest saw at power-on, if that is known.
+    started_cpu: str = ""
 
     @property
     def changes_datastores(self) -> bool:

@@ -52,7 +52,7 @@ class SuitableHosts:
 
     def _compatible_with(self, vm: VmFacts) -> Mask:
         spec = vm.spec
-        kind = spec.cluster, spec.arrays, spec.networks, spec.gpu, spec.gpu_shared
+        kind = spec.cluster, spec.arrays, spec.networks, spec.gpu, spec.gpu_shared, vm.started_cpu
         if kind not in self._compatible:
             found = [is_compatible(vm, self._source, host, self._cluster) for host in self._hosts]
             self._compatible[kind] = np.array(found, dtype=np.bool_)

@@ -243,6 +243,18 @@ def test_processors_must_go_together(here: str, there: str, baseline: str, passe
     assert ("cpu-model" not in reasons) is passes
 
 
+@pytest.mark.parametrize(
+    ("started", "passes"), [("broadwell", True), ("icelake", False), ("", False)]
+)
+def test_a_guest_needs_the_cpus_of_its_power_on_if_these_are_known(
+    started: str, passes: bool
+) -> None:
+    source = replace(SOURCE, cpu_generation="icelake")
+    destination = with_spec(THERE, cpu_generation="skylake")
+    reasons = failing(replace(a_vm(), started_cpu=started), destination, source=source)
+    assert ("cpu-model" not in reasons) is passes
+
+
 def test_a_baseline_names_the_host_that_is_below_it() -> None:
     cluster = replace(PRODUCTION, cpu_baseline="haswell")
     old = replace(SOURCE, cpu_generation="ivybridge")

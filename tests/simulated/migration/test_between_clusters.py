@@ -79,11 +79,50 @@ def test_a_refusal_names_the_obstacle(file, says):
         assert place(dc) == ("old", "a1", "running")
 
 
-@pytest.mark.parametrize("baseline", ["", "Skylake"])
-def test_only_a_baseline_keeps_the_way_back_open(baseline):
-    with Datacenter.simulate(estate(new={"cpu_baseline": baseline} if baseline else {})) as dc:
+def mixed() -> dict[str, Any]:
+    """Return the same hosts in one cluster."""
+    file = estate()
+    file["hosts"][1]["cluster"] = "old"
+    return file | {"clusters": [{"name": "old"}]}
+
+
+@pytest.mark.parametrize(
+    ("file", "can_return"),
+    [(estate(), False), (estate(new={"cpu_baseline": "Skylake"}), True), (mixed(), False)],
+)
+def test_the_way_back_is_open_until_the_vm_is_powered_on_with_newer_cpus(file, can_return):
+    with Datacenter.simulate(file) as dc:
+        vm = dc.vms["web-1"]
+        vm.migrate("b1")
+        dc.fault("vrm_crash", duration="1s")
+        dc.run("10s")
+        vm.migrate("a1")
+        vm.migrate("b1")
+        dc.fault("host_crash", "a*")
+        vm.stop()
+        dc.run("10s")
+        vm.start()
+        checks = {it.name: it.passed for it in vm.migrate("a1", dry_run=True).checks}
+        assert checks["cpu-model"] == can_return
+
+
+def test_a_vm_keeps_its_cpu_features_while_it_is_hibernated():
+    with Datacenter.simulate(estate()) as dc:
+        vm = dc.vms["web-1"]
+        vm.migrate("b1")
+        vm.hibernate()
+        vm.start()
+        vm.migrate("a1")
+        assert place(dc) == ("old", "a1", "running")
+
+
+def test_only_a_vm_that_started_on_older_cpus_finds_a_host_with_them():
+    file = mixed()
+    file["hosts"][1]["count"], file["vms"][1]["initial_host"] = 1, "b1"
+    with Datacenter.simulate(file) as dc:
         dc.vms["web-1"].migrate("b1")
-        assert dc.vms["web-1"].migrate("a1", dry_run=True).passed == bool(baseline)
+        assert dc.vms["web-1"].migrate(dry_run=True).passed
+        assert not dc.vms["web-2"].migrate(dry_run=True).passed
 
 
 def test_a_should_rule_stays_behind_with_a_warning():

@@ -184,7 +184,7 @@ class Hibernation:
     def _lacking(self, vm: Vm) -> list[str]:
         """Return the hosts that lack instructions which the guest may use.
 
-        Without a baseline these are all instructions of the host that it was on.
+        Without a baseline these are all instructions of the host that it was powered on at.
         """
         cluster = self.core.inventory.cluster(vm.spec.cluster)
         order = self.orders.last_hibernation(vm)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from cluster.roles.vrm.inventory.columns import NOWHERE, HostFigures, VmFigures
@@ -11,9 +11,7 @@ from cluster.roles.vrm.inventory.hooks import Hooks
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.inventory.revisions import Revisions
 from cluster.roles.vrm.inventory.tables import InventoryTables
-from fusion.spec import (
-    VmSpec,
-)
+from fusion.spec import ClusterSpec, VmSpec
 from fusion.vms.states import VmState
 
 
@@ -22,6 +20,7 @@ class VmAssignments:
     """Records the host of each VM, and keeps the committed resources of hosts equal to that."""
 
     tables: InventoryTables
+    clusters: Mapping[str, ClusterSpec]
     revisions: Revisions
     epochs: VmEpochs
     host_figures: HostFigures
@@ -36,10 +35,13 @@ class VmAssignments:
         self.host_figures.commit_all(host_rows, [vm.spec for _, vm in held])
 
     def assign(self, vm: Vm, host: Host) -> None:
-        """Assign a VM to ``host``, at a new epoch that is durable before any request is sent."""
-        self.tables.write_vm(vm, host=host.name, epoch=vm.next_epoch, cpu_unsure=False)
+        """Assign a VM to ``host`` to start there, at a new epoch that is durable at once."""
+        cpu = self.clusters[host.spec.cluster].cpu_baseline or host.spec.cpu_generation
+        self.tables.write_vm(
+            vm, host=host.name, epoch=vm.next_epoch, cpu_unsure=False, started_cpu=cpu
+        )
         self.epochs.set_stored(vm, vm.next_epoch)
-        vm.cpu_unsure = False
+        vm.cpu_unsure, vm.started_cpu = False, cpu
         self._put(vm, host)
 
     def adopt(self, vm: Vm, host: Host) -> None:

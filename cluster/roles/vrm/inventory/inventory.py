@@ -68,6 +68,7 @@ class Inventory:
         self.epochs = VmEpochs(tables, self.revisions, self.vm_figures)
         self.assignments = VmAssignments(
             tables=tables,
+            clusters=self.clusters,
             revisions=self.revisions,
             epochs=self.epochs,
             host_figures=self.host_figures,

@@ -29,7 +29,8 @@ _ALL_HOSTS = (
 )
 _ALL_VMS = (
     "SELECT number, spec, vm_group, desired, host, epoch, cpu_unsure, creating, epoch_reserved, "
-    "image_epoch, image_cpu, created_s, last_host, paused, given_up_for FROM vms ORDER BY number"
+    "image_epoch, image_cpu, created_s, last_host, paused, given_up_for, started_cpu "
+    "FROM vms ORDER BY number"
 )
 
 
@@ -178,7 +179,7 @@ def _host(position: int, row: tuple[Any, ...]) -> Host:
 
 def _vm(row: tuple[Any, ...], hosts: Mapping[str, Host]) -> Vm:
     number, spec, group, desired, host, epoch, cpu_unsure, creating, *others = row
-    reserved, image, image_cpu, created_s, last_host, paused, given_up_for = others
+    reserved, image, image_cpu, created_s, last_host, paused, given_up_for, started_cpu = others
     at_rest = VmState.HIBERNATED if image else VmState.STOPPED
     state = VmState.UNKNOWN if host else at_rest
     configuration = convert.vm_from_bytes(spec)
@@ -193,6 +194,7 @@ def _vm(row: tuple[Any, ...], hosts: Mapping[str, Host]) -> Vm:
         epoch_reserved=reserved,
         image_epoch=image,
         image_cpu=image_cpu,
+        started_cpu=started_cpu,
         cpu_unsure=bool(cpu_unsure),
         created_s=created_s,
         paused=bool(paused),

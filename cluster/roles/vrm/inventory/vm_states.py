@@ -71,17 +71,19 @@ class VmStates:
     def hibernate(self, vm: Vm, image_epoch: int, cpu_generation: str = "") -> None:
         """Record that the array has a valid memory image of the VM, which is on no host.
 
-        Its guest may use all instructions of ``cpu_generation``, by default that of its last host.
+        Its guest may use all instructions of ``cpu_generation``, by default those it used last.
         """
         if vm.host is not None:
-            cpu_generation = cpu_generation or vm.host.spec.cpu_generation
+            cpu_generation = cpu_generation or vm.cpu_on(vm.host)
         with self.tables.store.transaction():
             self.set_desired(vm, Desired.STOPPED)
             self.tables.write_vm(
                 vm, epoch=image_epoch, image_epoch=image_epoch, image_cpu=cpu_generation
             )
+            self.tables.write_vm(vm, started_cpu=cpu_generation)  # it wakes with the same features
             self.epochs.set_stored(vm, image_epoch)
-            vm.image_epoch, vm.image_cpu = image_epoch, cpu_generation
+            vm.image_epoch = image_epoch
+            vm.image_cpu = vm.started_cpu = cpu_generation
             self.set_state(vm, VmState.HIBERNATED)
 
     def take_down(self, vm: Vm) -> None:

@@ -322,4 +322,5 @@ class MigrationPlanner:
             with_disks=vm in self._with_disks,
             shares_image=shares,
             replicas=frozenset((vm.spec.local_host, *vm.disk_copies) if vm.disk_copies else ()),
+            started_cpu=vm.started_cpu,
         )

@@ -216,7 +216,7 @@ class SnapshotLog:
         )
         if memory:
             snapshot.spec = vm.spec
-            snapshot.cpu_generation = vm.host.spec.cpu_generation if vm.host is not None else ""
+            snapshot.cpu_generation = vm.cpu_on(vm.host) if vm.host is not None else ""
         self._keep(snapshot)
         self._table.put(snapshot)
         return snapshot

@@ -335,4 +335,6 @@ ALTER TABLE failovers ADD COLUMN copy_age_s REAL;
 """,
     # Alarms that were cleared while their cause persists.
     "ALTER TABLE alarms ADD COLUMN returns INTEGER NOT NULL DEFAULT 0;",
+    # CPU generation with which each VM was powered on.
+    "ALTER TABLE vms ADD COLUMN started_cpu TEXT NOT NULL DEFAULT '';",
 )

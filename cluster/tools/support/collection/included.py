@@ -45,7 +45,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "hosts": "position name spec:HostSpec incarnation address metrics_url pid switched_off "
         "ended maintenance standby",
         "vms": "number name spec:VmSpec vm_group desired host epoch cpu_unsure creating "
-        "epoch_reserved image_epoch image_cpu created_s last_host paused given_up_for",
+        "epoch_reserved image_epoch image_cpu created_s last_host paused given_up_for started_cpu",
         "deployed": "vm_group",
         "tasks": "number kind entity entity_name request_id status progress_percent reason "
         "lacks_room obstacle forced_stops started_s ended_s",
