@@ -264,6 +264,16 @@ def test_a_disk_without_a_datastore_avoids_an_evacuated_one(tmp_path):
         assert lab.succeeds(lab.new_vm("", lab.urn("clusters", "main")))
 
 
+def test_a_vm_moves_to_another_cluster_only_by_naming_a_host(tmp_path):
+    with lab_with("array", tmp_path) as lab:
+        uri, far = f"/vms/{lab.dc.vms['db'].id}", lab.urn("clusters", "far")
+        refusal = lab.post(f"{uri}/action/migrate", location=far)
+        assert "specify a host there" in refusal["errorDes"]
+        assert lab.succeeds(lab.post(f"{uri}/action/migrate", location=lab.urn("hosts", "far-1")))
+        vm = lab.get(uri)
+        assert (vm["clusterUrn"], vm["hostName"], vm["status"]) == (far, "far-1", "running")
+
+
 def test_refusals_name_options_only_in_whole_commands(tmp_path):
     with lab_with("local", tmp_path) as lab:
         vm = lab.new_vm("it.h1", lab.urn("hosts", "h1"))
