@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
+
 from selenium.webdriver import Keys
 
+from cluster.files.datacenter import load
 from cluster.runtime.parties import VRM
 from fusion.chaos.faults.kinds import FaultKind
 from tests.browser.browser import Page, eventually, needs_chromium
-from tests.browser.simulated import LiveDatacenter
+from tests.browser.simulated import LiveDatacenter, launched
 
 pytestmark = needs_chromium
 
@@ -22,14 +26,19 @@ def choose(page: Page, label: str) -> None:
     eventually(f"{label!r} in the menu", lambda: page.run(script, label), page.text)
 
 
+def enter(page: Page, selector: str, value: str, event: str = "change") -> None:
+    """Set the value of a field of the menu."""
+    script = """
+    const field = document.querySelector(`.menu ${arguments[0]}`);
+    field.value = arguments[1];
+    field.dispatchEvent(new Event(arguments[2]));"""
+    page.run(script, selector, value, event)
+
+
 def test_a_vm_moves_to_the_chosen_host(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "map?menu=vm:web-02&form=vm.migrate")
     page.shows("will migrate to", ".menu")
-    page.run(
-        """const list = document.querySelector(".menu select");
-        list.value = "cna-06";
-        list.dispatchEvent(new Event("change"));"""
-    )
+    enter(page, "select", "cna-06")
     page.shows("web-02 will migrate to cna-06", ".menu")
     page.click("Migrate")
     live.wait(10)
@@ -89,16 +98,56 @@ def test_a_failure_is_started_at_its_host_and_ended_everywhere(
 def test_every_failure_of_a_link_has_its_parameters(page: Page, live: LiveDatacenter) -> None:
     page.open(live.url, "map?menu=host:cna-04&form=fault&fault=slow_link")
     page.shows("latency", ".menu")
-    page.run(
-        """const field = document.querySelector(".menu .values input");
-        field.value = "long";
-        field.dispatchEvent(new Event("input"));"""
-    )
+    enter(page, ".values input", "long", "input")
     page.expected.append("/orders")
     page.shows("Latency: 'long'", ".menu")
     page.lacks("Inject fault", ".menu")
     page.press(Keys.ESCAPE)
     page.until("the menu is closed", '!document.querySelector(".menu")')
+
+
+def test_a_move_between_clusters_and_both_network_mistakes(page: Page, tmp_path: Path) -> None:
+    host = {"cores": 8, "memory": "16GiB", "rack": "r1", "nics": [{"name": "eth0"}]}
+    keys = {
+        "clusters": [{"name": "old"}, {"name": "new"}],
+        "hosts": [{"name": "h1", "cluster": "old"} | host, {"name": "h2", "cluster": "new"} | host],
+        "networks": {"physical_switches": [{"name": "sw-a", "racks": ["r1"]}]},
+        "vms": [{"name": "db", "cluster": "old", "vcpus": 1, "memory": "1GiB", "boot": "1s"}],
+    }
+    (file := tmp_path / "two.yaml").write_text(json.dumps(keys), "utf-8")
+    with launched(load(str(file))) as live:
+        page.open(live.url, "map?menu=vm:db&form=vm.migrate")
+        page.shows("h2 in cluster new", ".menu")
+        enter(page, "select", "h2")
+        page.shows("db will migrate to h2", ".menu")
+        page.click("Migrate")
+        live.wait(10)
+        page.shows("Migrate db to h2 Done", ".orders")
+
+        page.show("map?host=h1")
+        page.click("Host faults…")
+        page.click_on(".menu button.more")
+        choose(page, "Has an MTU mismatch")
+        page.shows("h1 has an MTU mismatch.", ".menu")
+        enter(page, ".values label:nth-child(2) select", "migration")
+        page.click("Inject fault")
+        live.wait(2)
+        page.shows("h1", ".active")
+
+        page.click("Host faults…")
+        page.shows("Other target", ".menu")
+        enter(page, "select.other", "physical_switch:sw-a")
+        page.shows("delay", ".menu")
+        enter(page, ".values input", "20s", "input")
+        page.shows("sw-a fails.", ".menu")
+        page.click("Inject fault")
+        live.wait(2)
+        page.shows("sw-a", ".active")
+
+        mismatch, switch = (span.fault for span in live.world.faults)
+        assert (mismatch.kind, mismatch.parameters.planes) == ("mtu_mismatch", ("migration",))
+        assert (switch.kind, switch.lasts_s, switch.parameters.delay_s) == ("switch_down", 60, 20)
+        page.leave()
 
 
 def test_failures_can_be_started_and_ended_without_the_manager(

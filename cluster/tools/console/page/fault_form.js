@@ -59,10 +59,11 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
   const wanted = { kind: kind.kind, targets, ...draft.values, lasts: duration, ...(kind.links ? links() : {}) };
   if (rack) wanted.whole_rack = true;
   for (const [key, value] of Object.entries(wanted)) if (value === "") delete wanted[key];
-  const { found: reach, refusal: wrong } = answers.get(page, { do: "fault.reach", ...wanted }, 15_000), does = wordsOf(kind).choice,
+  const { found: reach, refusal: wrong } = answers.get(page, { do: "fault.reach", ...wanted }, 15_000),
+    does = wordsOf(kind).choice.replace(/^./, (/** @type {string} */ first) => first.toLowerCase()),
     name = rack ? `rack ${thing.name}` : called(thing.name);
   const start = () => {
-    order({ do: "fault.start", ...wanted }, `${name} ${does.toLowerCase()}`);
+    order({ do: "fault.start", ...wanted }, `${name} ${does}`);
     close();
   };
   return [near, Kinds(page, kinds, kind), kind.keys.length > 0 && Values(kind, set),
@@ -78,7 +79,7 @@ export function FaultForm(page, { role: kindOfThing, name: chosen }, close) {
         ?? said(reach,
           `${
             name.replace(/^(the|rack) /, (/** @type {string} */ word) => word[0].toUpperCase() + word.slice(1))
-          } ${does.toLowerCase()}.`)),
+          } ${does}.`)),
     h("div.acts", h("button.button", { onclick: close }, "Cancel"),
       !wrong && h("button.button.harm", { onclick: start }, "Inject fault"))];
 }
