@@ -9,6 +9,7 @@ import pytest
 from cluster.telemetry.observe.alerts.alarms import alerts_of
 from fusion.chaos.faults.kinds import FaultKind
 from tests.cluster.telemetry.observe.test_rules import needs_promtool
+from tests.simulated.networks.test_late_forwarding import redundant
 from tests.simulated.telemetry.test_alerts_and_health import bare, described
 from tests.support.experiments.one_fault import BY_HAND, datacenter_for, start_fault
 from tests.support.monitoring.scraped_runs import WARNINGS, ScrapedRun
@@ -133,6 +134,52 @@ def test_lost_storage_is_named_once_and_needs_no_vrm(target, alert, host, tmp_pa
 
     (named,) = (it for it in firing[-1] if "array" in it.labels)
     assert (named.name, named.labels["array"], named.labels.get("host")) == (alert, "san-1", host)
+
+
+def causes(alerts):
+    return {alert.name: alert.annotations.get("cause") for alert in alerts}
+
+
+def test_an_mtu_mismatch_on_the_storage_plane_is_the_cause_of_its_outage(tmp_path):
+    _, firing = under(
+        datacenter_for(FaultKind.MTU_MISMATCH),
+        tmp_path,
+        lambda dc: dc.fault("mtu_mismatch", "cna-1", planes=["storage"]),
+        scrapes=4,
+    )
+
+    assert causes(firing[-1])["FusionServiceDown"] == NAMED["mtu_mismatch"]
+
+
+@pytest.mark.parametrize("alert", ["FusionVmUnprotected", "FusionAlarm"])
+def test_an_mtu_mismatch_on_the_migration_plane_is_named_once_it_stops_work(alert, tmp_path):
+    source = bare(memory="1GiB", initial_host="cna-1")
+    if alert == "FusionAlarm":
+        source["clusters"] = [{"name": "c", "drs": {"interval": "30s"}}]
+    else:
+        source["vms"][0] |= {"count": 1, "fault_tolerance": True}
+
+    def inject(dc):
+        dc.run(15)
+        dc.fault("mtu_mismatch", "cna-1", planes=["migration"])
+        if alert == "FusionAlarm":
+            dc.drs.rules.add("spread", keep_apart=["web-1", "web-2"])
+
+    _, firing = under(source, tmp_path, inject, scrapes=18)
+
+    check_texts(firing)
+    assert causes(firing[-1]) == {alert: "possibly mtu_mismatch on cna-1"}
+
+
+def test_a_switch_that_forwards_late_is_named_after_its_links_are_back(tmp_path):
+    def inject(dc):
+        dc.fault("switch_down", "a", duration="45s", delay="30s")
+
+    _, firing = under(redundant(), tmp_path, inject, scrapes=8)
+
+    assert set(causes(firing[2])) == {"FusionUplinkDown"}
+    assert "FusionUplinkDown" not in causes(firing[-1])
+    assert causes(firing[-1])["FusionServiceDown"] == "network fault affecting v1 (switch_down)"
 
 
 def test_an_array_stays_unreachable_while_a_host_boots(tmp_path):

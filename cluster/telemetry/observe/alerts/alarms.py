@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
-from cluster.telemetry.observe.alerts.causes import GENERIC_ALERT, queried
+from cluster.telemetry.observe.alerts.causes import GENERIC_ALERT, link_faults, queried
 from cluster.telemetry.observe.alerts.outages import down_vms
 from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.timing import RuleTimes
@@ -83,6 +83,7 @@ def alarm_alert(matcher: str, times: RuleTimes, past: LastKnown) -> Alert:
         "the alarm is cleared.",
         lasting=times.settled,
         gaps=(past.without_vrm,),
+        cause='{{ if eq $labels.alarm "drs.failing" }}' + link_faults(matcher) + "{{ end }}",
     )
 
 

@@ -22,7 +22,9 @@ SYMPTOMS = (
 )
 
 #: Pattern of those alarms without a rule of their own that are symptoms too.
-SYMPTOM_ALARMS = "service.degraded|guest-cluster.no-standby|cluster.reserve|vm.copy-failed"
+SYMPTOM_ALARMS = (
+    "service.degraded|guest-cluster.no-standby|cluster.reserve|vm.copy-failed|drs.failing"
+)
 
 #: Alerts about parts that can delay or drop the requests to a VM.
 _DISTURBING = (
@@ -90,6 +92,12 @@ def possible_causes(label: str, matcher: str) -> str:
     part = "{{ or $it.Labels.host $it.Labels.datastore $it.Labels.array }}"
     item = part + " ({{ $it.Labels.alertname }})"
     return _listed(found, "possibly ", item)
+
+
+def link_faults(matcher: str) -> str:
+    """Return a template for the injected link faults. No metric shows a broken migration plane."""
+    active = queried(f'fusion_fault_active{{{matcher},part="link"}} == 1')
+    return _listed(active, "possibly ", "{{ $it.Labels.kind }} on {{ $it.Labels.target }}")
 
 
 def _listed(pipeline: str, opening: str, item: str) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, active_alarm, news_period
-from cluster.telemetry.observe.alerts.causes import outage_cause
+from cluster.telemetry.observe.alerts.causes import link_faults, outage_cause
 from cluster.telemetry.observe.timing import RuleTimes
 
 #: Multiple of the wanted interval beyond which the checkpoints of a fault-tolerant VM are late.
@@ -60,6 +60,7 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             "If its host dies, the VM will lose its memory state. No suitable host has room, or "
             "the copy is not complete. Run 'fusion ft list' for the reason.",
             lasting=_NEW_STANDBY_S,
+            cause=link_faults(matcher),
         ),
         Alert(
             "FusionCheckpointsLate",

@@ -429,6 +429,9 @@ groups:
       description: If its host dies, the VM will lose its memory state. No suitable host has room, or
         the copy is not complete. Run 'fusion ft list' for the reason.
       role: symptom
+      cause: '{{ range $place, $it := printf `fusion_fault_active{datacenter="@datacenter@",part="link"}
+        == 1` | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ $it.Labels.kind }} on {{ $it.Labels.target
+        }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
@@ -1119,8 +1122,11 @@ groups:
         $labels.object | query }}{{ with (first .).Labels.meaning }}: {{ . }}{{ end }}{{ end }}'
       description: Run 'fusion alarm list --name {{ $labels.alarm }}' for details. The alert resolves
         when the alarm is cleared.
-      role: '{{ if match "^(service.degraded|guest-cluster.no-standby|cluster.reserve|vm.copy-failed)$"
+      role: '{{ if match "^(service.degraded|guest-cluster.no-standby|cluster.reserve|vm.copy-failed|drs.failing)$"
         $labels.alarm }}symptom{{ else }}cause{{ end }}'
+      cause: '{{ if eq $labels.alarm "drs.failing" }}{{ range $place, $it := printf `fusion_fault_active{datacenter="@datacenter@",part="link"}
+        == 1` | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ $it.Labels.kind }} on {{ $it.Labels.target
+        }}{{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-datacenter@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=48'
       manual: docs/reference/alerts.md#fusionalarm
