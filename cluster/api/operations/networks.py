@@ -11,13 +11,16 @@ from cluster.api.connection import Connection
 from cluster.api.operations import network_rows
 from cluster.api.operations.arguments import Texts, any_text, count, words
 from cluster.api.operations.rows import Row
-from cluster.rpc.faults import RECENT_S, fault_message
+from cluster.rpc.faults import RECENT_S, fault_from_message, fault_message
 from cluster.rpc.v1 import network_pb2 as pb
+from cluster.rpc.v1.agent_pb2 import ListHostsRequest
+from cluster.rpc.v1.agent_pb2_grpc import AgentStub
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from cluster.rpc.v1.power_pb2 import PowerListRequest
 from cluster.rpc.v1.power_pb2_grpc import PowerLogStub
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import BMC
+from fusion.chaos.faults.kinds import FaultKind
 from fusion.errors import FusionError, InvalidInput, NotFound
 from fusion.networks.addresses import plain_address
 from fusion.units import parse_rate
@@ -97,6 +100,15 @@ async def switch_port(connection: Connection, name: str, *, up: bool) -> Row:
     )
 
 
+async def _late_ports(connection: Connection, host: str) -> dict[str, str]:
+    """Return the VMs whose ports don't work yet, with their hosts. Only the agent knows them."""
+    with suppress(FusionError, grpc.aio.AioRpcError, KeyError):
+        agent = AgentStub(connection.network.channel(host))
+        reply = await agent.ListHosts(ListHostsRequest(), timeout=RECENT_S)
+        return {vm.name: it.name for it in reply.hosts for vm in it.vms if vm.has_late_ports}
+    return {}
+
+
 async def trace(
     connection: Connection,
     source: str,
@@ -130,6 +142,9 @@ async def trace(
         log = PowerLogStub(connection.network.channel(BMC, Plane.BMC))
         listing = PowerListRequest(with_power_ons=True)
         request.power.CopyFrom(await log.ListOff(listing, timeout=RECENT_S))
+    late = (it for it in map(fault_from_message, request.faults) if it.kind is FaultKind.LATE_PORTS)
+    for host in dict.fromkeys(host for fault in late for host in fault.targets):
+        request.late_ports.update(await _late_ports(connection, host))
     return network_rows.trace_row(
         await connection.call(NetworksStub(connection.channel).TracePacket, request)
     )

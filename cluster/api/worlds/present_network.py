@@ -15,7 +15,7 @@ from cluster.simulated.world.world import SimulatedWorld
 
 
 class PresentNetwork:
-    """Has both VRMs, the gateway and the services of faults. They answer in the same step."""
+    """Has the VRMs, agents, gateway and fault services. They answer in the same step."""
 
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
@@ -36,6 +36,10 @@ class PresentNetwork:
             return DirectChannel(served.handlers, {})
         if peer == GATEWAY:
             return self._gateway()
+        for site in self._world.sites:
+            node = site.fabric.node_of(peer.removesuffix(site.fabric.suffix))
+            if node in site.supply.agents and (served := site.fabric.services.get(node)):
+                return DirectChannel(served.handlers, {})
         return self._vrms[peer]
 
     def _gateway(self) -> grpc.aio.Channel:

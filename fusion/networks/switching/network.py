@@ -52,6 +52,8 @@ class Network:
         self.mirror_vlans: frozenset[int] = frozenset()
         #: Hosts that no frame enters or leaves, each with the reason and a clause. Only for traces.
         self.barriers: Mapping[str, tuple[Reason, str]] = {}
+        #: Hosts on which the ports of a VM don't work yet, by VM. Only for traces.
+        self.late_ports: Mapping[str, str] = {}
         self.changes = Changes()
         self._tagging: dict[str, Tagging] = {}  # by port group, once asked for
         self._rules: dict[tuple[tuple[str, ...], Direction], tuple[PortRule, ...]] = {}
@@ -101,6 +103,8 @@ class Network:
             return Closure(Reason.OFF, f"{port.vm} is off", PortState.VM_OFF)
         if not port.up:
             return Closure(Reason.PORT_DOWN, "the port is down", PortState.DOWN)
+        if self.late_ports.get(port.vm) == port.host:
+            return Closure(Reason.PORT_DOWN, "the port isn't up yet (late_ports)", PortState.DOWN)
         if not self.config.port_groups[port.group].up:
             text = f"port group {port.group} is down"
             return Closure(Reason.PORT_DOWN, text, PortState.GROUP_DOWN)

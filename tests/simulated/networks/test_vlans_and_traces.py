@@ -145,6 +145,22 @@ def test_a_traced_packet_is_small_enough_for_an_mtu_mismatch(dc) -> None:
     assert dc.net.trace("client", "web-2", port=80).reached
 
 
+def test_a_trace_ends_at_a_late_port_for_as_long_as_requests_do(dc) -> None:
+    dc.fault("late_ports", "h2", delay="20s")
+    dc.vms["web-1"].migrate("h2")
+    dc.run(10)
+    assert unanswered(dc) == {"web-1"}
+    for ends in (("client", "web-1"), ("web-2", "web-1"), ("web-1", "web-2")):
+        dropped = dc.net.trace(*ends, port=80).dropped
+        assert dropped == "Dropped at web-1: the port isn't up yet (late_ports)."
+    assert dc.net.trace("client", "web-2", port=80).reached  # it was there before
+    dc.run(15)
+    assert not unanswered(dc)
+    assert dc.net.trace("client", "web-1", port=80).reached
+    dc.hosts["h2"].crash()
+    assert "host h2 is down" in dc.net.trace("client", "web-1", port=80).dropped
+
+
 def test_a_broadcast_skips_a_dead_host(dc) -> None:
     dc.hosts["h2"].crash()
     assert set(dc.net.trace("web-1", "broadcast").ports) == {"gateway", "db.1"}

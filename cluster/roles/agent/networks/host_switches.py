@@ -293,6 +293,9 @@ class HostSwitches:
             self._inactive[vm] = None
         self._change_paths()
 
+    def has_late_ports(self, vm: int) -> bool:
+        return vm in self._inactive
+
     def _port(self, vm: int, vnic: int) -> Port | None:
         return next((port for port in self.ports(vm) if port.vnic == vnic), None)
 

@@ -43,4 +43,4 @@ def apply_faults(network: Network, request: pb.TracePacketRequest, core: Core, o
             barriers[name] = Reason.RULE, f"a host firewall blocks traffic from {origin} to {name}"
     if origin == GATEWAY and GATEWAY in down:
         barriers[GATEWAY] = Reason.HOST_DOWN, "it is down"
-    network.barriers = barriers
+    network.barriers, network.late_ports = barriers, request.late_ports
