@@ -9,7 +9,7 @@ from fusion.networks.port_states import PortStates
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.switching.port_state import PortState
 from fusion.networks.switching.ports import Port
-from fusion.networks.switching.trace import FrameStep, Reason, Stage, Trace
+from fusion.networks.switching.trace import FrameStep, Reason, Stage, Trace, split_place
 
 #: States of a port at either end that explain a reason.
 _STATES = {
@@ -79,15 +79,7 @@ def explain_drop(
 
 def _place_of(step: FrameStep) -> str:
     """Return the VM, host or switch of a step."""
-    match step.stage:
-        case Stage.PHYSICAL:
-            return f"switch {step.name}"
-        case Stage.SWITCH:
-            place = step.name.rpartition(" on ")[2]
-        case Stage.UPLINK:
-            place = step.name.partition(" ")[0]
-        case Stage.PORT | Stage.RULE:
-            place = step.name.rpartition(".")[0] or step.name
-        case _:
-            place = step.name
+    if step.stage is Stage.PHYSICAL:
+        return f"switch {step.name}"
+    place, _ = split_place(step.stage, step.name)
     return "the gateway" if place == GATEWAY else place

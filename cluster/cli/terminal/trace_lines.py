@@ -10,7 +10,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.short_names import shorten
 from cluster.cli.terminal.text import padded, width_of
 from fusion.networks.gateway import GATEWAY
-from fusion.networks.switching.trace import Stage
+from fusion.networks.switching.trace import Stage, split_place
 
 _HEADING = ("HOP", "TYPE", "VLAN", "PATH")
 
@@ -65,21 +65,20 @@ def _hops(steps: Sequence[Row]) -> list[_Hop]:
 
 def _place_of(step: Row) -> tuple[str, str, str]:
     """Return where a step happens, the type of that place, and the part of it that is passed."""
-    name: str = step["place"]
-    match Stage(step["stage"]):
+    stage, name = Stage(step["stage"]), step["place"]
+    place, within = split_place(stage, name)
+    match stage:
         case Stage.VNIC:
-            place, kind, part = name, "VM", "sent" if step["after"] is None else "delivered"
+            kind, part = "VM", "sent" if step["after"] is None else "delivered"
             part = "" if step["reason"] else part
         case Stage.PORT:
-            place, kind, part = name.rpartition(".")[0] or name, "VM", f"port {name}"
+            kind, part = "VM", f"port {name}"
         case Stage.RULE:
-            place, kind, part = name.rpartition(".")[0] or name, "VM", ""
+            kind, part = "VM", ""
         case Stage.SWITCH:
-            switch, _, host = name.rpartition(" on ")
-            place, kind, part = host, "host", f"distributed switch {switch}"
+            kind, part = "host", f"distributed switch {within}"
         case Stage.UPLINK:
-            host, _, nic = name.partition(" ")
-            place, kind, part = host, "host", f"uplink {nic}" if nic else ""
+            kind, part = "host", f"uplink {within}" if within else ""
         case Stage.PHYSICAL:
             return name, "physical switch", "" if step["reason"] else "forwarded"
         case Stage.MIRROR:

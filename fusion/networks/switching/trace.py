@@ -47,6 +47,17 @@ class Reason(StrEnum):
     HOST_DOWN = "host-down"  # only operators' traces have it
 
 
+def split_place(stage: Stage, name: str) -> tuple[str, str]:
+    """Return the VM, host or switch in the ``name`` of a step, and the part of a host, if any."""
+    if stage is Stage.SWITCH:
+        switch, _, host = name.rpartition(" on ")
+        return host, switch
+    if stage is Stage.UPLINK:
+        host, _, nic = name.partition(" ")
+        return host, nic
+    return (name.rpartition(".")[0] or name if stage in (Stage.PORT, Stage.RULE) else name), ""
+
+
 class FrameStep(NamedTuple):
     """Step of a frame at the place ``name``. It followed the step with the index ``after``, -1 for
     the first one. A frame that got no further has a ``reason``. ``vlan`` is the VLAN or tag with
