@@ -14,8 +14,9 @@ from typing import Any, Protocol
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import power_pb2 as pb
 from cluster.rpc.v1.power_pb2_grpc import WatchdogsServicer
-from cluster.runtime.clock import ROUNDING_S, Clock, Timer
+from cluster.runtime.clock import Clock, Timer
 from cluster.runtime.log import Logger
+from fusion.base.periods import ROUNDING_S
 from fusion.errors import FusionError, InvalidInput
 from fusion.policy.availability.quorum import majority, round_s
 from fusion.spec import Datacenter

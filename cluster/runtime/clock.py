@@ -4,9 +4,6 @@ from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 from typing import Protocol
 
-#: Instants closer than this are equal, so that the rounding of sums decides nothing.
-ROUNDING_S = 1e-6
-
 
 class Timer(Protocol):
     """Callback that a clock calls later."""

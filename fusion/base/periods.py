@@ -6,6 +6,9 @@ from collections.abc import Iterable
 
 Period = tuple[float, float]
 
+#: Instants closer than this are equal, so that the rounding of sums decides nothing.
+ROUNDING_S = 1e-6
+
 
 def joined(periods: Iterable[Period]) -> list[Period]:
     """Return the ``periods`` that are not empty, in order, merging those that touch or overlap."""

@@ -14,13 +14,14 @@ from cluster.roles.active_standby.gate import Gate, Waits
 from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.transactions import to_message
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
-from cluster.runtime.clock import ROUNDING_S, Clock, rest_of_interval_s
+from cluster.runtime.clock import Clock, rest_of_interval_s
 from cluster.runtime.disks import disk_error
 from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore, Transaction
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.quiet import SkipConditions
 from cluster.runtime.stores import CopiedStores
+from fusion.base.periods import ROUNDING_S
 from fusion.policy import active_standby
 from fusion.policy.active_standby import LONGEST_PAUSE, PairRole, TermChange
 

@@ -10,6 +10,7 @@ from itertools import count
 from typing import Annotated, get_type_hints
 
 from fusion.base import plausible
+from fusion.base.periods import ROUNDING_S
 from fusion.errors import InvalidInput
 from fusion.units import parse_duration, parse_offset, parse_percent, parse_share
 
@@ -138,9 +139,6 @@ class BandwidthLimit(LinkFault):
         return f"{LinkFault.__str__(self)} (bandwidth_bps {self.bandwidth_bps:g})"
 
 
-#: Instants of turns are sums, which can be this much too early.
-TURN_ROUNDING_S = 1e-6
-
 #: Cycles in which flapping drifts one way, and the most that each of them adds.
 _SWEEP, _LONGEST_STEP_S = 20, 0.1
 
@@ -159,7 +157,7 @@ class Turns:
 
     def is_down(self, after_s: float) -> bool:
         """Return whether a period of ``down_s`` lasts ``after_s`` the fault began."""
-        after_s += TURN_ROUNDING_S
+        after_s += ROUNDING_S
         return after_s - self._begins_s(self._cycle_at(after_s)) < self.down_s
 
     def turns_s(self, after_s: float = 0.0) -> Iterator[float]:

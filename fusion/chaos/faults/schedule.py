@@ -6,8 +6,9 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
+from fusion.base.periods import ROUNDING_S
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import TURN_ROUNDING_S, LateForwarding, Parameters, Turns
+from fusion.chaos.faults.parameters import LateForwarding, Parameters, Turns
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +60,7 @@ class Fault:
 
     def has_links_after(self, after_s: float) -> bool:
         """Return whether the links of its switch are up, ``after_s`` the fault began."""
-        return after_s + TURN_ROUNDING_S >= self.links_up_s
+        return after_s + ROUNDING_S >= self.links_up_s
 
     def turns_s(self, after_s: float = 0.0) -> Iterator[float]:
         """Yield the times from its beginning, later than ``after_s``, when its effect changes."""

@@ -20,10 +20,10 @@ from cluster.rpc.errors import details_of, status_of
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import migration_pb2
-from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Stubs
 from fusion.availability.fault_tolerance.primary import Phase
+from fusion.base.periods import ROUNDING_S
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.vms.states import VmState, vm_number
 

@@ -12,9 +12,9 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.roles.agent.traffic.receivers import SENDER_UNKNOWN, RequestReceivers
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import HostTrafficStub
-from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.network import Plane, Stubs
 from fusion.arrays import Codes, Floats
+from fusion.base.periods import ROUNDING_S
 
 
 class ReceiverCalls:

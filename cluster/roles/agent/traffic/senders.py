@@ -48,9 +48,9 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.roles.agent.traffic.plan import plan_batches
 from cluster.roles.agent.traffic.receivers import ANSWERED, PROTECTED
 from cluster.roles.agent.traffic.recent import EndedRequests, RecentRequests
-from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.interruption import Interruption
 from fusion.arrays import Bools, Codes, Floats, every, grown, places, some
+from fusion.base.periods import ROUNDING_S
 from fusion.errors import Refused
 from fusion.networks.traffic.results import RequestResults
 

@@ -12,10 +12,11 @@ from cluster.roles.storage.pools.records import PoolRecords
 from cluster.roles.storage.store import ArrayStore
 from cluster.rpc.v1.pools_pb2 import PoolStates
 from cluster.rpc.v1.storage_pb2 import RenewReply
-from cluster.runtime.clock import ROUNDING_S, Clock, calendar_s
+from cluster.runtime.clock import Clock, calendar_s
 from cluster.runtime.hooks import Event
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import SkipConditions
+from fusion.base.periods import ROUNDING_S
 from fusion.base.volume_id import VolumeId
 from fusion.spec import ArraySpec
 from fusion.storage.layers import chain

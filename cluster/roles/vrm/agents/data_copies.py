@@ -25,9 +25,9 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.rpc.v1.volumes_pb2_grpc import ArrayVolumesStub
-from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.network import Network
 from cluster.runtime.quiet import SkipConditions
+from fusion.base.periods import ROUNDING_S
 from fusion.base.volume_id import VolumeId
 from fusion.errors import FusionError, Refused
 from fusion.spec import VolumeSpec

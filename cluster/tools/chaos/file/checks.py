@@ -7,7 +7,6 @@ from fnmatch import fnmatchcase
 
 from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.schema.mistakes import did_you_mean
-from cluster.runtime.clock import ROUNDING_S
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.conditions import FOR_SERVICES
 from cluster.tools.chaos.file.contradictions import check_contradictions
@@ -15,6 +14,7 @@ from cluster.tools.chaos.file.mistakes import TO_THE_END, without_duration
 from fusion.availability.alarms import ALARMS
 from fusion.availability.services.probed import probe_clients, with_probes
 from fusion.base.names import some_of, suggestion
+from fusion.base.periods import ROUNDING_S
 from fusion.chaos.experiment.chosen_fault import why_too_short
 from fusion.chaos.experiment.figures import (
     DOWNTIME,
