@@ -34,3 +34,8 @@ def test_both_mistakes_cost_their_downtime(tmp_path, monkeypatch):
         wait_for("down")
         wait_for("up")
         assert dc.services["s1"].lost_s - before_s == pytest.approx(15, abs=4)
+
+        with dc.fault("late_ports", "h2", delay="10m"):
+            dc.vms["v1"].migrate(to="h2")
+            assert "late_ports" in dc.net.trace("client", "v1", port=80).dropped
+        assert dc.net.trace("client", "v1", port=80).reached
