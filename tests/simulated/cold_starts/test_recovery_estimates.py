@@ -8,7 +8,7 @@ from cluster import Datacenter
 from cluster.api.operations import outage_explanations
 from fusion.health.accounts.accounting import open_accounts
 from fusion.health.accounts.words import recovery_estimate
-from tests.support.availability.cold_starts import NEEDS_DB, estate, vm
+from tests.support.availability.cold_starts import NEEDS_DB, ONBOOT, estate, vm
 from tests.support.plugins.seeded_tests import rest_at_night
 
 DB = vm("db", 40)
@@ -95,3 +95,23 @@ def test_the_reset_of_a_needed_vm_counts_although_no_client_asks_it():
         dc.run(5)
 
         assert_predicts_return(dc)
+
+
+@pytest.mark.parametrize("ends_in_time", [False, True])
+def test_no_autostart_is_promised_on_a_host_in_maintenance(ends_in_time):
+    file = estate("vsphere", vm("app", **ONBOOT), array_boot=150, vrm={"needed_for_ha": False})
+    with Datacenter.simulate(file, seed=1) as dc:
+        dc.fault("site_loss", "lab", duration=5)
+        dc.run(80)
+        assert dc.services["shop"].account().returns_s is not None
+        dc.hosts["h1"].enter_maintenance()
+        dc.run(5)
+
+        assert dc.services["shop"].account().returns_s is None
+        if ends_in_time:
+            dc.hosts["h1"].exit_maintenance()
+            dc.run(5)
+            assert_predicts_return(dc)
+        else:
+            dc.run(120)
+            assert dc.services["shop"].state == "down"

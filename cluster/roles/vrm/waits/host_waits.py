@@ -137,13 +137,16 @@ class HostWaits:
                 *self._after_resets(vm.spec.cluster)
             )
         is_down = not (hosts.up or hosts.standby)
-        if vm.awaits_host and not self._core.autostarts.is_pending(vm):
-            is_down = True  # as in maintenance
+        awaits_host = vm.awaits_host
+        if self._core.autostarts.is_pending(vm):
+            awaits_host = any(host.maintenance for host in self.own(vm).up)
+        if awaits_host:
+            is_down = True
         elif not self.is_bound(vm) and hosts.may_report:
             is_down = False
         if not is_down:
             return None
-        why = _why_no_other(vm, is_shut_down=is_shut_down_with_host(self._core, vm))
+        why = _why_no_other(vm, awaits_host=awaits_host or is_shut_down_with_host(self._core, vm))
         return Wait(vm.name, WaitCause.HOST_DOWN, _own_host(vm), since_s, detail=why)
 
     def _survey_named(self, *names: str) -> Candidates:
@@ -192,12 +195,12 @@ def _for_boot(vm: str, boot: Boot) -> Wait:
     return Wait(vm, WaitCause.HOST_BOOT, boot.host.name, boot.from_s, due_s=boot.due_s)
 
 
-def _why_no_other(vm: Vm, *, is_shut_down: bool) -> str:
+def _why_no_other(vm: Vm, *, awaits_host: bool) -> str:
     if vm.spec.belongs_to_host:
         return "the VM belongs to it"
     if vm.spec.pinned_to:
         return "the VM is pinned to it"
-    if vm.awaits_host or is_shut_down:
+    if vm.awaits_host or awaits_host:
         return "the VM is waiting for it to come back"
     if vm.disk_copies:
         return "no host with a copy is up"
