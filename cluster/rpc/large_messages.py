@@ -5,6 +5,8 @@ Their real sizes say nothing, because most data is only accounted for.
 
 from __future__ import annotations
 
+import math
+
 import grpc
 
 
@@ -24,3 +26,8 @@ LARGE_RESPONSES = _methods(
 def drops_large(channel: grpc.aio.Channel) -> bool:
     """Return whether a link of ``channel`` drops large packets, for I/O that is only modelled."""
     return getattr(channel, "drops_large", False)
+
+
+def lossy_bps(channel: grpc.aio.Channel) -> float:
+    """Return the rate that packet loss leaves to bulk data sent over ``channel``, or infinity."""
+    return getattr(channel, "lossy_bps", math.inf)

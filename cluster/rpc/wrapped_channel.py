@@ -6,7 +6,7 @@ from typing import Self
 
 import grpc
 
-from cluster.rpc.large_messages import drops_large
+from cluster.rpc.large_messages import drops_large, lossy_bps
 
 
 class WrappedChannel(grpc.aio.Channel):
@@ -18,6 +18,10 @@ class WrappedChannel(grpc.aio.Channel):
     @property
     def drops_large(self) -> bool:
         return drops_large(self._plain)
+
+    @property
+    def lossy_bps(self) -> float:
+        return lossy_bps(self._plain)
 
     async def __aenter__(self) -> Self:
         return self

@@ -60,9 +60,12 @@ class Stubs[Stub]:
         self._plane = plane
         self._known: dict[str, tuple[grpc.aio.Channel, Stub]] = {}
 
+    def channel(self, peer: str) -> grpc.aio.Channel:
+        return self._network.channel(peer, self._plane)
+
     def __getitem__(self, peer: str) -> Stub:
         # The peer may have moved, so the channel is looked up each time; stubs are costly to make.
-        channel = self._network.channel(peer, self._plane)
+        channel = self.channel(peer)
         known = self._known.get(peer)
         if known is None or known[0] is not channel:
             known = self._known[peer] = channel, self._make(channel)

@@ -20,6 +20,9 @@ KEEPALIVE_S = 15.0
 #: The delay of a message that never arrives.
 NEVER_S = math.inf
 
+#: Round trip within a datacenter, without a fault.
+ROUND_TRIP_S = 0.0005
+
 #: Payload of a TCP segment on Ethernet.
 _SEGMENT_BITS = 8 * 1460
 

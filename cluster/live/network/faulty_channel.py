@@ -21,7 +21,7 @@ from cluster.live.network.link_direction import LinkDirection, PeerLink
 from cluster.live.network.links import keepalive_timeout
 from cluster.rpc.large_messages import LARGE_REQUESTS, LARGE_RESPONSES
 from cluster.rpc.wrapped_channel import WrappedChannel
-from fusion.base.packet_loss import KEEPALIVE_S, NEVER_S
+from fusion.base.packet_loss import KEEPALIVE_S, NEVER_S, ROUND_TRIP_S, tcp_rate_bps
 
 #: Overhead of a call besides its message, as in ``cluster.simulated.network.wires``.
 FRAMING_BYTES = 200
@@ -47,6 +47,11 @@ class FaultyChannel(WrappedChannel):
     @property
     def drops_large(self) -> bool:
         return self._link.out.drops_large or self._link.back.drops_large
+
+    @property
+    def lossy_bps(self) -> float:
+        out, back = self._link.out, self._link.back
+        return tcp_rate_bps(out.loss, ROUND_TRIP_S + out.mean_delay_s + back.mean_delay_s)
 
     async def close(self, grace: float | None = None) -> None:
         await super().close(grace)

@@ -51,10 +51,17 @@ class LinkDirection:
     def healthy(self) -> bool:
         return not (self._effects or self._narrow or self._is_cut or self.drops_large)
 
+    @property
+    def loss(self) -> float:
+        return 1 - prod(1 - effect.loss for effect in self._effects)
+
+    @property
+    def mean_delay_s(self) -> float:
+        return sum(effect.latency_s + effect.jitter_s for effect in self._effects)
+
     def draw_loss_delay_s(self) -> float:
         """Draw by how much all losses together delay a message; ``NEVER_S`` if it is dropped."""
-        loss = 1 - prod(1 - effect.loss for effect in self._effects)
-        return draw_loss_delay_s(loss, self._draw)
+        return draw_loss_delay_s(self.loss, self._draw)
 
     def draw_duplicate(self) -> bool:
         """Draw whether a call is sent twice."""

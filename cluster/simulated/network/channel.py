@@ -12,6 +12,7 @@ import grpc
 from cluster.simulated.network.encoding import encode
 from cluster.simulated.network.exchange import OK, Exchange, Metadata, StatusCode
 from cluster.simulated.network.serving import as_metadata
+from fusion.base.packet_loss import tcp_rate_bps
 
 if TYPE_CHECKING:
     from cluster.runtime.network import Plane
@@ -323,6 +324,12 @@ class SimulatedChannel(grpc.aio.Channel):
     def drops_large(self) -> bool:
         route = self._network.fabric.route(self._link)
         return route.out_link.quality.drops_large or route.in_link.quality.drops_large
+
+    @property
+    def lossy_bps(self) -> float:
+        route = self._network.fabric.route(self._link)
+        ways = route.out_link.quality, route.in_link.quality
+        return tcp_rate_bps(ways[0].loss, sum(way.latency_s + way.jitter_s for way in ways))
 
     def exchange(
         self, method: _Method, timeout_s: float | None, metadata: Any, wait_for_ready: bool | None

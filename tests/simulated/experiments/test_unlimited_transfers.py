@@ -37,12 +37,29 @@ def test_a_lossy_line_slows_copies_down(tmp_path, loss, verdict):
     assert evidence.verdict.judgement == verdict
 
 
+MIGRATION = {
+    "orders": [{"at": 2, "do": "vm migrate db --to h2"}],
+    "expectations": ["orders_s <= 10s"],
+}
+
+
 @pytest.mark.parametrize(("host", "is_said"), [("h2", True), ("h3", False)])
-def test_a_migration_over_a_lossy_link(tmp_path, host, is_said):
-    lossy = fault("lossy_link", 1, host, loss="1%")
-    keys = {
-        "orders": [{"at": 2, "do": "vm migrate db --to h2"}],
-        "expectations": ["orders_s <= 1m"],
-    }
-    evidence = simulate(tmp_path, {}, [lossy], 15, **keys)
+def test_a_migration_over_a_narrow_link(tmp_path, host, is_said):
+    narrow = fault("bandwidth", 1, host, bandwidth="10Mbit/s")
+    evidence = simulate(tmp_path, {}, [narrow], 15, **MIGRATION)
     assert is_left_open_by("slow down migrating db", evidence) == is_said
+
+
+@pytest.mark.parametrize(
+    ("host", "keys", "verdict"),
+    [
+        ("h2", {"loss": "5%"}, "fail"),
+        ("h2", {"loss": "0.001%"}, "pass"),
+        ("h3", {"loss": "5%"}, "pass"),
+        ("h2", {"loss": "5%", "latency": "100ms", "lasts": 4}, "pass"),
+    ],
+)
+def test_packet_loss_slows_a_migration_down_while_it_lasts(tmp_path, host, keys, verdict):
+    lossy = fault("slow_link", 1, host, planes=["migration"], **{"latency": 0} | keys)
+    datacenter = db_with(memory="1GiB", memory_used="80%")
+    assert simulate(tmp_path, datacenter, [lossy], 20, **MIGRATION).verdict.judgement == verdict

@@ -15,4 +15,4 @@ class ArrayStubs(Stubs[StorageArrayStub]):
 
     def drops_large(self, array: str) -> bool:
         """Return whether an MTU mismatch stalls all I/O to ``array``."""
-        return drops_large(self._network.channel(array, self._plane))
+        return drops_large(self.channel(array))

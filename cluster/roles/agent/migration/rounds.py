@@ -16,6 +16,7 @@ from cluster.roles.agent.migration.request import MigrationRequest
 from cluster.roles.agent.migration.steady_part import SteadyPart
 from cluster.roles.agent.migration.stream import PageStream
 from cluster.roles.agent.migration.timeouts import MESSAGE_S, PACKING_S
+from cluster.rpc.large_messages import lossy_bps
 from cluster.rpc.v1.migration_pb2 import Pages
 from cluster.runtime.clock import calendar_s
 from fusion.hosts.memory.ram import GuestRam, PageBatch
@@ -56,6 +57,7 @@ class PrecopyRounds:
         self._host_group = context.host_group
         self._clock = context.clock
         self._link = context.links.egress[request.host]
+        self._hosts = context.hosts
         self._progress = progress
         self._counters = context.counters.migrations
         self._check = check
@@ -113,7 +115,7 @@ class PrecopyRounds:
         while size_bytes := round(min(total_bytes - progress.disk_bytes, most_bytes)):
             await stream.send(Pages(wire_bytes=size_bytes), ())
             paced_s = self._clock.now() + size_bytes / request.settings.stream_bytes_s
-            await self._link.carry(request.migration, size_bytes)
+            await self._carry(stream, size_bytes)
             if (wait_s := paced_s - self._clock.now()) > _ROUNDING_S:
                 await self._clock.sleep(wait_s)
             steady.note(Cost(wire_bytes=size_bytes))
@@ -263,7 +265,7 @@ class PrecopyRounds:
         preparation.add(cost)
         rate_bytes_s = min(rate_bytes_s, self._request.settings.stream_bytes_s)
         paced_s = self._clock.now() + cost.wire_bytes / rate_bytes_s
-        await self._link.carry(self._request.migration, cost.wire_bytes)
+        await self._carry(stream, cost.wire_bytes)
         carried_s = self._clock.now()
         while (wait_s := max(preparation.left_s(), paced_s - self._clock.now())) > _ROUNDING_S:
             await self._clock.sleep(min(wait_s, PACKING_S))
@@ -271,6 +273,19 @@ class PrecopyRounds:
         self._waited_s += self._clock.now() - carried_s
         self.sent(cost)
         return cost
+
+    async def _carry(self, stream: PageStream, size_bytes: float) -> None:
+        """Return once the link has carried a message, at the rate that packet loss leaves."""
+        counted_s = self._clock.now()
+        await self._link.carry(self._request.migration, size_bytes)
+        while (bytes_s := lossy_bps(self._hosts.channel(self._request.destination)) / 8) < math.inf:
+            size_bytes -= bytes_s * (self._clock.now() - counted_s)
+            counted_s = self._clock.now()
+            if (wait_s := size_bytes / bytes_s) <= _ROUNDING_S:
+                return
+            await self._clock.sleep(min(wait_s, PACKING_S))  # the loss may end meanwhile
+            await stream.keep_alive(self._progress.round)
+            self._check()
 
     async def _end_round(self, stream: PageStream) -> None:
         self._steady = None

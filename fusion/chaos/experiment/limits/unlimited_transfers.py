@@ -76,7 +76,7 @@ def _matters(parameters: object, plane: str, rate_bps: float, question: Question
     if isinstance(parameters, MtuMismatch):
         return plane == STORAGE  # which copies between datastores don't notice
     if not isinstance(parameters, BandwidthLimit):
-        return isinstance(parameters, LinkImpairment) and parameters.loss > 0
+        return plane == STORAGE and isinstance(parameters, LinkImpairment) and parameters.loss > 0
     factor = rate_bps / parameters.bandwidth_bps
     if question.limits_orders:
         return not question.condition.holds(factor * (question.finding.value or 0.0))
