@@ -102,7 +102,7 @@ REMEDIES: Mapping[Sort, Remedy] = {
         [edits.add_array_node],
     ),
     Sort.ONE_SWITCH: Remedy("put the VMs on hosts behind different switches"),
-    Sort.UPLINK: Remedy("give each host a second uplink"),
+    Sort.UPLINK: Remedy("give each host another uplink"),
     Sort.SWITCH: Remedy("connect each host and each rack switch to a second switch"),
     Sort.DATASTORE: Remedy(
         "keep free space on the datastore, or add a VM on another datastore",

@@ -150,8 +150,18 @@ def _describe(shortage: Shortage, run: Run) -> str:
     state = "overloaded" if worst.is_overload else "busy"
     return (
         f"{subject} {state} {when}: at {format_seconds(round(shortage.worst_s, 1))}, VMs demanded "
-        f"{demand}{supply}; busiest: {largest}"
+        f"{demand}{supply}; busiest: {largest}{_failed_relief(shortage, run)}"
     )
+
+
+def _failed_relief(shortage: Shortage, run: Run) -> str:
+    """Return a clause on the last migration that failed to take a VM off a host that lacked CPU."""
+    for migration in reversed(run.migrations if shortage.worst.resource.is_cpu else ()):
+        outcome, _, why = migration.outcome.partition(": ")
+        is_during = shortage.from_s <= migration.ended_s and migration.began_s <= shortage.to_s
+        if outcome == "stayed" and is_during and migration.source == shortage.worst.name:
+            return f"; migrating {migration.vm} failed: {why}"
+    return ""
 
 
 def _amount(pressure: Pressure, amount: float) -> str:

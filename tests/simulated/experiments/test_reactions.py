@@ -55,6 +55,13 @@ def test_an_overload_lasts_until_drs_has_moved_a_vm(tmp_path):
     assert "host h1 was overloaded from" in answer_of(evidence).text()
 
 
+def test_an_overload_names_the_migration_that_failed_to_end_it(tmp_path):
+    faults = [BURST, fault("mtu_mismatch", 1, planes=["migration"])]
+    limits = ["longest_overload_s <= 35s"]
+    evidence = simulate(tmp_path, hot_spot("automatic"), faults, 40, expectations=limits)
+    assert "failed: the migration network" in answer_of(evidence).text()
+
+
 @pytest.mark.parametrize(
     "silence",
     [
