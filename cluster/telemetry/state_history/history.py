@@ -54,6 +54,7 @@ class History:
         self._first_s = 0.0
         self._before = Frame.empty(hosts)
         self._number = 0
+        self.chunk_frames: float = CHUNK
         #: For each frame: its instant, and numbers of VMs by display state.
         self.counts: deque[list[float]] = deque()
         #: Instants at which a host's demand was higher than any before, each with that share.
@@ -61,7 +62,7 @@ class History:
 
     def add(self, frame: Frame) -> bytes:
         """Keep ``frame``; return it as its difference from the one before."""
-        if len(self._open) == CHUNK:
+        if len(self._open) == self.chunk_frames:
             self._close()
         if len(frame.vm_load) > MANY:
             frame = replace(frame, vm_load=coarser(frame.vm_load))

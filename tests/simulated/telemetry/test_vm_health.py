@@ -163,10 +163,11 @@ def test_lists_read_only_the_clients_that_may_show_an_outage():
         assert dc.clusters.to_dicts() == [cluster.to_dict()] == dc.status().clusters.to_dicts()
 
 
+@needs_node
 def test_only_chunks_with_an_outage_are_corrected(tmp_path):
-    with Datacenter.simulate(TIGHT) as dc:
-        dc.run(70)
-        with dc.fault("guest_hang", "a1"):
+    with Datacenter.simulate(SWITCHED | {"clients": [{"vms": "a1", "every": "1s"}]}) as dc:
+        dc.run(70.3)
+        with dc.fault("wrong_vlan", "a1"):
             dc.run(8)
         dc.run(70)
         dc.write_run(tmp_path / "run")
@@ -175,9 +176,15 @@ def test_only_chunks_with_an_outage_are_corrected(tmp_path):
     final = FinalFrames(file.document, chunk)
     chunk.assert_called_once_with(1)
     whole = FinalFrames(file.document | {"facts": {}}, file.chunk)
-    assert final.document["counts"] == whole.document["counts"]
+    added = [row for row in final.document["counts"] if row not in whole.document["counts"]]
+    assert len(final.document["counts"]) == len(whole.document["counts"]) + len(added)
+    assert added  # the edges of the outage
     assert final.document["facts"]["demand_peaks"] == whole.document["facts"]["demand_peaks"]
-    assert [final.chunk(it) for it in range(3)] == [whole.chunk(it) for it in range(3)]
+    assert [final.chunk(it) for it in (0, 2)] == [whole.chunk(it) for it in (0, 2)]
+    (account,) = final.document["tables"]["accounts"].values()
+    times_s = [account[edge] + by_s for edge in ("began", "ended") for by_s in (-0.1, 0.1)]
+    pages = page_values(tmp_path / "run", times_s)
+    assert [(it["affected"], it["now"]) for it in pages] == [(0, 0), (1, 1), (1, 1), (0, 0)]
 
 
 def test_the_summary_tells_waiting_vms_from_stopped_ones():
