@@ -17,7 +17,7 @@ from cluster.simulated.network.bandwidth import Flow, StreamShare
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.party import NO_PARTY
 from fusion.base import seeds
-from fusion.base.packet_loss import draw_loss_delay_s
+from fusion.base.packet_loss import ROUND_TRIP_S, draw_loss_delay_s
 
 #: Bytes of a call on the wire besides its message: headers, frames, trailers.
 FRAMING_BYTES = 200
@@ -34,8 +34,8 @@ class Quality:
     ``duplication`` is the share of calls whose request arrives twice.
     """
 
-    latency_s: float = 0.0002
-    jitter_s: float = 0.00005
+    latency_s: float = 0.4 * ROUND_TRIP_S
+    jitter_s: float = 0.1 * ROUND_TRIP_S
     bandwidth_bps: float = math.inf
     loss: float = 0.0
     duplication: float = 0.0

@@ -63,3 +63,14 @@ def test_packet_loss_slows_a_migration_down_while_it_lasts(tmp_path, host, keys,
     lossy = fault("slow_link", 1, host, planes=["migration"], **{"latency": 0} | keys)
     datacenter = db_with(memory="1GiB", memory_used="80%")
     assert simulate(tmp_path, datacenter, [lossy], 20, **MIGRATION).verdict.judgement == verdict
+
+
+@pytest.mark.parametrize("every", ["1s", "20ms"])
+def test_packet_loss_delays_a_protected_vm_at_any_request_interval(tmp_path, every):
+    busy = {"memory_profile": "database", "workload": {"kind": "constant", "percent": 80}}
+    datacenter = db_with(fault_tolerance=True, **busy) | {
+        "clients": [{"vms": "db", "every": every}]
+    }
+    lossy = fault("slow_link", 2, planes=["migration"], loss="5%", latency="20ms", lasts=8)
+    evidence = simulate(tmp_path, datacenter, [lossy], 20, expectations=["longest_gap_s <= 1m"])
+    assert 3 < evidence.run.outcomes["longest_gap_s"] < 11

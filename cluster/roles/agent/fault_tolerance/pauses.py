@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Callable
 from contextlib import suppress
 from functools import lru_cache
 
@@ -48,8 +49,8 @@ class GuestPauses:
         """Note the rate at which the standby receives."""
         self._bytes_s = min(self._bytes_s, bytes_s)
 
-    def update(self, now_s: float) -> None:
-        """Follow the load of the guest; called often."""
+    def update(self, now_s: float, lossy_bytes_s: Callable[[], float]) -> None:
+        """Follow the load of the guest, and the rate that packet loss leaves; called often."""
         if now_s < self._due_s:
             return
         self._due_s = now_s + UPDATE_S
@@ -61,7 +62,7 @@ class GuestPauses:
             spec.memory_bytes,
             self._interval_s,
             round(min(pace, 1.0), 2),
-            path=Path(self._bytes_s, request.settings.compression_threads),
+            path=Path(min(self._bytes_s, lossy_bytes_s()), request.settings.compression_threads),
             compression=compression,
         )
         share = min(expected.pause_s / expected.interval_s, MOST_SHARE)

@@ -8,7 +8,7 @@ from contextlib import suppress
 
 from cluster.roles.agent.fault_tolerance.context import PairEnded, PairState, reaches_arrays
 from cluster.roles.agent.fault_tolerance.figures import Figures
-from cluster.roles.agent.fault_tolerance.pauses import GuestPauses
+from cluster.roles.agent.fault_tolerance.pauses import UPDATE_S, GuestPauses
 from cluster.roles.agent.fault_tolerance.request import ProtectionRequest
 from cluster.roles.agent.fault_tolerance.stream import CheckpointStream
 from cluster.roles.agent.fault_tolerance.volumes import open_volumes
@@ -156,7 +156,7 @@ class Primary:
             self.check_present()
             if self.state.phase is not Phase.PROTECTED:
                 return
-            self._pauses.update(now_s)
+            self._pauses.update(now_s, self._rounds.lossy_bytes_s)
             self._rounds.update_load()
             if self.silence.check(now_s):
                 raise StandbySilent(f"host {self.request.copying.destination} isn't responding")
@@ -284,10 +284,15 @@ class Primary:
             while not (self._gate.awaited or self._switches or self._needs_checkpoint()):
                 await self._gate.wanted.wait()
             idle_s = self._clock.now() - idle_s
+            # After idle time, the last checkpoint of a real primary may still be under way.
+            cycle_s = self._pauses.expected.interval_s if idle_s else interval_s
+            left_s = rest_of_cycle_s(calendar_s(self._clock), cycle_s, seed)
+            while left_s > UPDATE_S:  # a cycle gets shorter when packet loss ends
+                await self._clock.sleep(UPDATE_S)
+                left_s = min(left_s - UPDATE_S, self._pauses.expected.interval_s)
             expected_s = self._pauses.expected.interval_s
             extended = expected_s > interval_s
-            cycle_s = expected_s if idle_s else interval_s  # the last one may still be under way
-            await self._clock.sleep(rest_of_cycle_s(calendar_s(self._clock), cycle_s, seed))
+            await self._clock.sleep(left_s)
             repeats = idle_s > (0.0 if extended else expected_s)
             await self._checkpoint(stream, expected_s if repeats else math.inf)
             if self._switches:
@@ -324,7 +329,7 @@ class Primary:
         pause_s = PRESENT.pause_of(due.total_pages * PAGE_BYTES)
         await self._clock.sleep(pause_s)
         await rounds.send_at_once(stream, due)
-        await context.links.egress[copy.host].carry(self.request.pair, DEVICE_STATE_BYTES)
+        await rounds.carry(stream, DEVICE_STATE_BYTES)
         sent_s = self._clock.now()
         await stream.send_checkpoint(number, state)
         self.note_reached(sent_s)

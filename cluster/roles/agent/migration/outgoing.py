@@ -222,7 +222,7 @@ class OutgoingMigration:
         )
         context.memory_digests.left.append(paused)
         await self._rounds.send_last(stream)
-        await context.links.egress[request.host].carry(request.migration, DEVICE_STATE_BYTES)
+        await self._rounds.carry(stream, DEVICE_STATE_BYTES)
         self._rounds.sent(Cost(wire_bytes=DEVICE_STATE_BYTES))
         self._check_ready()
         with context.host_group.change() as fleet:

@@ -19,6 +19,7 @@ from cluster.roles.agent.migration.timeouts import MESSAGE_S, PACKING_S
 from cluster.rpc.large_messages import lossy_bps
 from cluster.rpc.v1.migration_pb2 import Pages
 from cluster.runtime.clock import calendar_s
+from fusion.base.periods import ROUNDING_S
 from fusion.hosts.memory.ram import GuestRam, PageBatch
 from fusion.migration.forecast import Sent, path_of, rest, round_facts
 from fusion.migration.page_cost import cost_of
@@ -33,8 +34,6 @@ LEAST_STEP_S = 0.01
 #: remaining time if that is longer.
 FORECAST_S = 1.0
 FORECAST_SHARE = 0.1
-#: A shorter wait is a rounding error.
-_ROUNDING_S = 1e-6
 
 
 class PrecopyRounds:
@@ -115,8 +114,8 @@ class PrecopyRounds:
         while size_bytes := round(min(total_bytes - progress.disk_bytes, most_bytes)):
             await stream.send(Pages(wire_bytes=size_bytes), ())
             paced_s = self._clock.now() + size_bytes / request.settings.stream_bytes_s
-            await self._carry(stream, size_bytes)
-            if (wait_s := paced_s - self._clock.now()) > _ROUNDING_S:
+            await self.carry(stream, size_bytes)
+            if (wait_s := paced_s - self._clock.now()) > ROUNDING_S:
                 await self._clock.sleep(wait_s)
             steady.note(Cost(wire_bytes=size_bytes))
             if paid_s := steady.take_paid_s():
@@ -197,6 +196,23 @@ class PrecopyRounds:
             self.sent(cost)
         return due.after(pages)
 
+    def lossy_bytes_s(self) -> float:
+        """Return the rate that packet loss now leaves on the way to the destination."""
+        return lossy_bps(self._hosts.channel(self._request.destination)) / 8
+
+    async def carry(self, stream: PageStream, size_bytes: float) -> None:
+        """Return once the link has carried a message, at the rate that packet loss leaves."""
+        counted_s = self._clock.now()
+        await self._link.carry(self._request.migration, size_bytes)
+        while (bytes_s := self.lossy_bytes_s()) < math.inf:
+            size_bytes -= bytes_s * (self._clock.now() - counted_s)
+            counted_s = self._clock.now()
+            if (wait_s := size_bytes / bytes_s) <= ROUNDING_S:
+                return
+            await self._clock.sleep(min(wait_s, PACKING_S))  # the loss may end meanwhile
+            await stream.keep_alive(self._progress.round)
+            self._check()
+
     def sent(self, cost: Cost) -> None:
         """Add the cost of sent data to the figures."""
         self._progress.raw_bytes += cost.raw_bytes
@@ -265,27 +281,14 @@ class PrecopyRounds:
         preparation.add(cost)
         rate_bytes_s = min(rate_bytes_s, self._request.settings.stream_bytes_s)
         paced_s = self._clock.now() + cost.wire_bytes / rate_bytes_s
-        await self._carry(stream, cost.wire_bytes)
+        await self.carry(stream, cost.wire_bytes)
         carried_s = self._clock.now()
-        while (wait_s := max(preparation.left_s(), paced_s - self._clock.now())) > _ROUNDING_S:
+        while (wait_s := max(preparation.left_s(), paced_s - self._clock.now())) > ROUNDING_S:
             await self._clock.sleep(min(wait_s, PACKING_S))
             await stream.keep_alive(self._progress.round)
         self._waited_s += self._clock.now() - carried_s
         self.sent(cost)
         return cost
-
-    async def _carry(self, stream: PageStream, size_bytes: float) -> None:
-        """Return once the link has carried a message, at the rate that packet loss leaves."""
-        counted_s = self._clock.now()
-        await self._link.carry(self._request.migration, size_bytes)
-        while (bytes_s := lossy_bps(self._hosts.channel(self._request.destination)) / 8) < math.inf:
-            size_bytes -= bytes_s * (self._clock.now() - counted_s)
-            counted_s = self._clock.now()
-            if (wait_s := size_bytes / bytes_s) <= _ROUNDING_S:
-                return
-            await self._clock.sleep(min(wait_s, PACKING_S))  # the loss may end meanwhile
-            await stream.keep_alive(self._progress.round)
-            self._check()
 
     async def _end_round(self, stream: PageStream) -> None:
         self._steady = None
