@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 from itertools import pairwise
-from statistics import fmean
 
 from fusion.base.names import some_of
 from fusion.base.periods import Period, without
@@ -202,9 +201,8 @@ def why_load_is_unproved(condition: Condition, run: Run, value: float) -> str:
         gap_s = without_vrm_s + cut_off_s[host]
         if condition.figure == LONGEST_OVERLOAD:
             worst = gap_s + sum(it.host_overload_s for it in run.shortages if it.worst.name == host)
-        else:  # the VMs of a pattern may all be on this host
-            blind_s = gap_s if condition.pattern else without_vrm_s + fmean(cut_off_s.values())
-            worst = value + (1.0 - value) * blind_s / run.lasted_s
+        else:  # nearly all demand may have been on this host
+            worst = value + (1.0 - value) * gap_s / run.lasted_s
         if gap_s and not condition.holds(worst):
             if not cut_off_s[host]:
                 return f"the VRM reported no loads for {format_seconds(gap_s)}"
