@@ -154,8 +154,8 @@ class Time(Driven, TimeFields):
         status = (remote.time_control() if remote else embedded_of(self._driver).pacer).status()
         return {"datacenter": self._driver.name, **time_row(status)}
 
-    def _field(self, name: str) -> object:
-        value = super()._field(name)
+    def _field(self, name: str, row: Row | None = None) -> object:
+        value = super()._field(name, row)
         # If ``wait_until`` times out, its message lists the values that the condition has read.
         self._driver.note_read(f"time.{name}", value)
         return value
