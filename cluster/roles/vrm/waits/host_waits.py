@@ -146,7 +146,8 @@ class HostWaits:
             is_down = False
         if not is_down:
             return None
-        why = _why_no_other(vm, awaits_host=awaits_host or is_shut_down_with_host(self._core, vm))
+        waits_for_own = awaits_host or vm.awaits_host or is_shut_down_with_host(self._core, vm)
+        why = _why_no_other(vm, waits_for_own=waits_for_own)
         return Wait(vm.name, WaitCause.HOST_DOWN, _own_host(vm), since_s, detail=why)
 
     def _survey_named(self, *names: str) -> Candidates:
@@ -195,12 +196,12 @@ def _for_boot(vm: str, boot: Boot) -> Wait:
     return Wait(vm, WaitCause.HOST_BOOT, boot.host.name, boot.from_s, due_s=boot.due_s)
 
 
-def _why_no_other(vm: Vm, *, awaits_host: bool) -> str:
+def _why_no_other(vm: Vm, *, waits_for_own: bool) -> str:
     if vm.spec.belongs_to_host:
         return "the VM belongs to it"
     if vm.spec.pinned_to:
         return "the VM is pinned to it"
-    if vm.awaits_host or awaits_host:
+    if waits_for_own:
         return "the VM is waiting for it to come back"
     if vm.disk_copies:
         return "no host with a copy is up"
