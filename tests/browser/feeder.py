@@ -92,6 +92,9 @@ class Feeder:
     async def add_accounts(self, sample: StateSample) -> None:
         """Add none: nothing fails here."""
 
+    def with_open_outages(self, frame: Frame) -> Frame:
+        return frame
+
     @property
     def behind(self) -> int:
         """Number of updates that are waiting for the slowest page."""

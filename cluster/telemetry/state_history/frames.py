@@ -36,6 +36,10 @@ NO_HOST = 65535
 _HEAD = struct.Struct("<dII")
 
 
+class DamagedChunk(ValueError):
+    """A chunk whose frames can't be read."""
+
+
 @dataclass(slots=True)
 class Frame:
     """Columns of one instant."""
@@ -93,7 +97,7 @@ class Frame:
 
 
 def unpacked(chunk: bytes, first_hosts: int) -> Iterator[Frame]:
-    """Yield the frames of a deflated chunk. Raises ``ValueError`` if it is damaged."""
+    """Yield the frames of a deflated chunk. Raises ``DamagedChunk`` if it is damaged."""
     before, at = Frame.empty(0)._columns(), 0
     try:
         data = zlib.decompress(chunk, -15)
@@ -106,8 +110,8 @@ def unpacked(chunk: bytes, first_hosts: int) -> Iterator[Frame]:
                 at += columns[-1].nbytes
             before = tuple(columns)
             yield replace(Frame(time_s, *(each.copy() for each in columns)), gap=bool(flags & 1))
-    except (zlib.error, struct.error) as error:
-        raise ValueError(str(error)) from None
+    except (zlib.error, struct.error, ValueError) as error:
+        raise DamagedChunk(str(error)) from None
 
 
 def coarser(load: NDArray[np.uint8]) -> NDArray[np.uint8]:

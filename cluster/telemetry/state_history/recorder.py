@@ -179,7 +179,10 @@ class Recorder:
         vms = self.sampler.vms[: len(states)] if down else []
         self._down_rows = np.flatnonzero([name in down for name, _ in vms])
         self._down_states = states[self._down_rows]
-        sample.frame = sample.frame.with_down(self._down_rows)
+
+    def with_open_outages(self, frame: Frame) -> Frame:
+        """Return the last ``frame`` for live pages. Records get their outages when they're read."""
+        return frame.with_down(self._down_rows)
 
     def _learn_clusters(self, frame: Frame, renamed: Sequence[int]) -> None:
         """Give the accounts the cluster of each new or moved VM, as soon as that has a host."""

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from cluster.system.file_names import check_accessible
+from cluster.telemetry.state_history.frames import DamagedChunk
 from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
 from cluster.tools.console.final_frames import FinalFrames
@@ -42,6 +43,8 @@ def read(folder: Path) -> Recording:
         upgrade(run.document)
         run = FinalFrames(run.document, run.chunk)
         run.document = with_health(with_programs(run.document, folder))
+    except DamagedChunk:
+        raise InvalidInput(f"{folder / FRAMES} is damaged: some frames can't be read") from None
     except AttributeError, LookupError, TypeError, ValueError:
         raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None
     return run

@@ -9,9 +9,10 @@ import numpy as np
 
 from cluster.telemetry.state_history.accounts.rows import vm_outages
 from cluster.telemetry.state_history.frames import NO_HOST, Frame, unpacked
+from cluster.telemetry.state_history.health.losses import together_s
 from cluster.telemetry.state_history.history import CHUNK, History
-from cluster.telemetry.state_history.source import Document, end_of
-from cluster.telemetry.state_history.states import NOT_ON_HOST, VmDisplayState
+from cluster.telemetry.state_history.source import Document, Source, end_of
+from cluster.telemetry.state_history.states import NOT_ON_HOST, WORKING, VmDisplayState
 from cluster.telemetry.state_history.stopped_hosts import STOPPING
 from fusion.arrays import Floats
 
@@ -30,8 +31,8 @@ class FinalFrames:
             for account, phase in vm_outages(tables.get("accounts", {}).values())
             if account["name"] in row_of
         ]
-        rows, from_s, to_s = np.array(outages).reshape(-1, 3).T
-        accounted = np.unique(rows).astype(np.int64)
+        numbers, from_s, to_s = np.array(outages).reshape(-1, 3).T
+        rows, lag_s = numbers.astype(np.int64), together_s(Source.of(document))
         host_row = {name: row for row, name in enumerate(about["hosts"])}
         stops = [
             (host_row[host], fault["began"], end_of(fault["ended"]))
@@ -49,22 +50,28 @@ class FinalFrames:
         for index, (number, first_s, last_s, *_) in enumerate(chunks):
             own = document["counts"][index * CHUNK : (index + 1) * CHUNK]
             until_s = chunks[index + 1][1] if index + 1 < len(chunks) else last_s
-            has_marks = any(row[1 + VmDisplayState.UNREACHABLE] for row in own)
-            if is_current and not has_marks and not ((from_s <= until_s) & (first_s < to_s)).any():
+            if is_current and not ((from_s <= until_s) & (first_s < to_s + lag_s)).any():
                 counts += own
                 continue
             history = History(hosts)
             history.demand_peaks, history.chunk_frames = peaks, np.inf
-            for frame in _repeated(
-                list(unpacked(chunk(int(number)) or b"", hosts)), edges_s, until_s
-            ):
+            frames = list(unpacked(chunk(int(number)) or b"", hosts))
+            later = frames[-1] if frames else Frame.empty(hosts)
+            if last_s < until_s and ((last_s - lag_s < to_s) & (to_s <= until_s)).any():
+                later = next(unpacked(chunk(int(number) + 1) or b"", hosts))
+            shown = list(_repeated(frames, edges_s, until_s))
+            for sampled_s, frame in reversed(shown):
+                # A sample can show an outage that has just ended, if the VM then turns out to work.
+                late = rows[(to_s <= frame.time_s) & (sampled_s < to_s + lag_s)]
+                late = late[late < len(frame.vm_state)]
+                late = late[frame.vm_state[late] == VmDisplayState.UNREACHABLE]
+                late = late[np.isin(later.vm_state[late], WORKING)]
+                frame.vm_state[late], later = later.vm_state[late], frame
+            for _, frame in shown:
                 frame.vm_host[np.isin(frame.vm_state, _WITHOUT_HOST)] = NO_HOST
                 down = rows[(from_s <= frame.time_s) & (frame.time_s < to_s)]
                 stopped = [row for row, began, ended in stops if began <= frame.time_s < ended]
-                # An outage may also have ended earlier than the recorder knew.
-                marked = np.flatnonzero(frame.vm_state == VmDisplayState.UNREACHABLE)
-                frame.vm_state[marked[np.isin(marked, accounted)]] = VmDisplayState.RUNS
-                history.add(frame.with_down(down.astype(np.int64), stopped))
+                history.add(frame.with_down(down, stopped))
             self._corrected[int(number)] = history.chunk(0)
             counts += history.counts
         facts = {"demand_peaks": peaks} | document["facts"]
@@ -74,9 +81,14 @@ class FinalFrames:
         return self._corrected.get(number) or self._recorded(number)
 
 
-def _repeated(frames: list[Frame], instants_s: Floats, until_s: float) -> Iterator[Frame]:
-    """Yield each frame, and again at each of ``instants_s`` before the next one or ``until_s``."""
+def _repeated(
+    frames: list[Frame], instants_s: Floats, until_s: float
+) -> Iterator[tuple[float, Frame]]:
+    """Yield each frame, and again at each of ``instants_s`` before the next one or ``until_s``.
+
+    Each copy follows the instant at which it was sampled.
+    """
     for frame, next_s in zip(frames, [*(it.time_s for it in frames[1:]), until_s], strict=False):
         between_s = instants_s[(frame.time_s + 0.001 < instants_s) & (instants_s < next_s - 0.001)]
         for at_s in (frame.time_s, *between_s.tolist()):
-            yield replace(frame, time_s=at_s)
+            yield frame.time_s, replace(frame, time_s=at_s, vm_state=frame.vm_state.copy())

@@ -124,7 +124,8 @@ class LiveState:
             self.pages.send(json_record(CHANGES, sample.patch.document()))
             return
         self._sampled_s = now_s
-        seen = self._power.shown(sample.frame, sample.patch.tables.get("faults", {}))
+        seen = self._recorder.with_open_outages(sample.frame)
+        seen = self._power.shown(seen, sample.patch.tables.get("faults", {}))
         if not seen.gap:
             seen = silenced(seen, self._row_of, await self._stopped(seen.time_s))
         frame = record(FRAME, self.history.add(seen))

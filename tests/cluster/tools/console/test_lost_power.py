@@ -27,6 +27,9 @@ class Calm:
     async def add_accounts(self, sample: StateSample) -> None:
         """Add none."""
 
+    def with_open_outages(self, frame: Frame) -> Frame:
+        return frame
+
     async def take_sample(self, now_s: float, faults: Sequence[Fault] = ()) -> StateSample:
         hosts = Frame.empty(2)
         vms = np.array([0, 1, 1], np.uint16), np.full(3, VmDisplayState.RUNS, np.uint8)
