@@ -250,7 +250,7 @@ def _of_alarms(seen: Observations, count_alarms: bool) -> Iterator[Problem]:
     """Yield the most urgent alarm in its own words, so that new kinds need nothing here."""
     alarms = seen.alarms
     silent_hosts = {*seen.hosts_down, *seen.hosts_without_quorum}
-    down_vms = seen.down(AccountKind.VM)
+    down_vms = {it.name for it in seen.accounts if it.kind is AccountKind.VM and not it.is_at_rest}
     takeovers_s = [alarm.raised_s for alarm in alarms if alarm.name == "vrm.takeover"]
 
     def repeats_another(alarm: ActiveAlarm) -> bool:

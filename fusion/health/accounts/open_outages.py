@@ -42,10 +42,11 @@ class OpenOutage:
 def open_outages(accounts: Iterable[OutageAccount]) -> list[OpenOutage]:
     """Return the groups of open ``accounts``: those with services first, then the longest waits.
 
-    VMs that each wait for something of their own, such as their boot, form one group.
+    VMs that each wait for something of their own, such as their boot, form one group. VMs that
+    an operator has stopped are left out, but the services that need them aren't.
     """
     groups: dict[tuple[str, str, bool, float | None], list[OutageAccount]] = {}
-    for account in accounts:
+    for account in (it for it in accounts if not it.is_at_rest):
         wait = account.awaited[0]
         subject = "" if wait.subject == wait.vm else wait.subject
         key = wait.cause, subject, account.returns_s == math.inf, account.healed_s

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import TYPE_CHECKING
 
-from fusion.health.accounts.causes import WaitCause
+from fusion.health.accounts.causes import WaitCause, is_outage
 from fusion.health.accounts.waits import Wait
 
 if TYPE_CHECKING:
@@ -84,6 +84,11 @@ class OutageAccount:
     @property
     def is_open(self) -> bool:
         return bool(self.awaited)
+
+    @property
+    def is_at_rest(self) -> bool:
+        """Whether it ends with a VM that isn't meant to be running. Only its clients miss it."""
+        return self.kind is AccountKind.VM and not is_outage(self.phases[-1].cause)
 
     @property
     def returns_s(self) -> float:

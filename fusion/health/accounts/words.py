@@ -14,6 +14,7 @@ from fusion.settings.services import format_group
 from fusion.units import format_duration
 
 NO_TIMER = "won't recover automatically; it needs a repair or an operator"
+BY_OPERATOR = "stopped by an operator; it won't come back by itself"
 NO_KNOWN_END = "may not recover automatically"
 AFTER_FAULT = "should recover by itself once the fault is over"
 
@@ -167,6 +168,8 @@ def recovery_estimate(account: OutageAccount, now_s: float) -> RecoveryEstimate:
     if endless := [wait for wait in awaited if not wait.has_timer]:
         if all(wait.cause in _UNTIMED_ENDS for wait in endless):
             untimed = _UNTIMED_ENDS[endless[0].cause]
+        elif untimed == NO_TIMER and all(wait.cause is WaitCause.ORDER for wait in endless):
+            untimed = BY_OPERATOR
         return RecoveryEstimate(tuple(map(format_wait, endless)), untimed, False, when=when)
     wait = next((it for it in awaited if it.returns_s == math.inf), awaited[0])
     end = f"about {format_span(max(wait.due_s - now_s, 1.0))} left"

@@ -87,7 +87,7 @@ def test_the_outage_of_a_stopped_vm_goes_on_after_a_resume(tmp_path: Path) -> No
         dc.run(10)
         after = figures(dc)
 
-        problems = [it.text for it in dc.status().health.problems]
-        assert "web-1 is down: web-1 stopped, paused or deleted on request" in problems
+        (account,) = (it for it in dc.status().accounts if it.name == "web-1")
+        assert [phase.cause for phase in account.phases] == ["order"]
     assert after["client-web-1.failed"] >= before["client-web-1.failed"] + 9
     assert after["lost_s"] >= before["lost_s"] + 9

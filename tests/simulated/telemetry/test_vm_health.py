@@ -8,17 +8,19 @@ from unittest.mock import Mock
 import pytest
 
 from cluster import Datacenter
-from cluster.api.operations.outage_accounts import clients_with_gaps
+from cluster.api.operations.outage_accounts import clients_with_gaps, read_accounts
 from cluster.cli.sim.summary import _states
+from cluster.cli.terminal.health import outage_lines
 from cluster.cli.terminal.tables import vm_phrase
 from cluster.files.datacenter import load
 from cluster.simulated.runs.meter import Meter
 from cluster.telemetry.state_history.frames import unpacked
-from cluster.telemetry.state_history.history_file import TABLES, HistoryFile
+from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile
 from cluster.telemetry.state_history.states import VmDisplayState
 from cluster.tools.console.catalog import read
 from cluster.tools.console.final_frames import FinalFrames
-from fusion.errors import FusionError
+from fusion.errors import FusionError, InvalidInput
+from fusion.health.accounts.words import BY_OPERATOR
 from tests.released.interfaces import DATA
 from tests.support.monitoring.page_values import needs_node, page_values
 from tests.support.monitoring.read_metrics import WorldMetrics, values
@@ -185,6 +187,77 @@ def test_only_chunks_with_an_outage_are_corrected(tmp_path):
     times_s = [account[edge] + by_s for edge in ("began", "ended") for by_s in (-0.1, 0.1)]
     pages = page_values(tmp_path / "run", times_s)
     assert [(it["affected"], it["now"]) for it in pages] == [(0, 0), (1, 1), (1, 1), (0, 0)]
+
+
+@needs_node
+@pytest.mark.parametrize("order", ["stop", "pause"])
+def test_a_vm_that_an_operator_has_stopped_is_not_down_although_it_has_a_client(order, tmp_path):
+    with Datacenter.simulate(TIGHT | {"clients": [{"vms": "a1", "every": "1s"}]}) as dc:
+        dc.run(3)
+        getattr(dc.vms["a1"], order)()
+        dc.run(15)
+        assert (dc.vms["a1"].health, dc.status().health.level) == ("at-rest", "ok")
+        assert not [*outage_lines(dc._driver.read(read_accounts))]
+        dc.write_run(tmp_path / "run")
+        (end,) = page_values(tmp_path / "run", [dc.now])
+    assert (end["level"], end["affected"], end["now"], end["down"]) == ("ok", 0, 0, [])
+    assert end["loss"].startswith("a1 has been stopped by an operator for")
+
+
+@needs_node
+def test_a_service_that_needs_a_stopped_vm_is_down_because_of_the_operator(tmp_path):
+    with Datacenter.simulate(TIGHT | {"services": [{"name": "shop", "needs": ["a1"]}]}) as dc:
+        dc.run(3)
+        dc.vms["a1"].stop()
+        dc.run(15)
+        assert dc.status().health.summary == "shop is down"
+        heading, _, estimate = outage_lines(dc._driver.read(read_accounts))
+        assert ("a1" in heading, estimate.strip()) == (False, BY_OPERATOR)
+        dc.write_run(tmp_path / "run")
+        (end,) = page_values(tmp_path / "run", [dc.now])
+    assert (end["level"], end["down"]) == ("outage", ["shop"])
+
+
+@needs_node
+def test_an_outage_leaves_the_vrms_other_marks_in_the_record(tmp_path):
+    with Datacenter.simulate(SWITCHED | {"clients": [{"vms": "a1", "every": "1m"}]}) as dc:
+        dc.run(15)
+        with dc.fault("closed_port", "a1"):  # between two requests
+            dc.run(10)
+            during_s = dc.now - 2
+        dc.run(8)
+        dc.fault("host_crash", "h1")
+        dc.run(5)
+        dc.write_run(tmp_path / "run")
+        (account,) = (it for it in dc.outages() if it.name == "a1")
+        assert account.lost_s == pytest.approx(5, abs=1)
+    (page,) = page_values(tmp_path / "run", [during_s])
+    assert page["vms"]["a1"][0] == "unreachable"
+
+
+def test_a_protected_vm_is_protected_again_as_soon_as_its_outage_ends(tmp_path):
+    pay = VM | {"name": "pay", "fault_tolerance": True, "nics": [{"port_group": "office"}]}
+    with Datacenter.simulate(SWITCHED | {"vms": [pay | {"memory": "1GiB"}]}) as dc:
+        dc.run(10.3)
+        with dc.fault("wrong_vlan", "pay"):
+            dc.run(5)
+        dc.run(5)
+        dc.write_run(tmp_path / "run")
+    run = read(tmp_path / "run")
+    (account,) = run.document["tables"]["accounts"].values()
+    after = (it for it in unpacked(run.chunk(0), 2) if it.time_s >= account["ended"])
+    assert {it.vm_state[0] for it in after} == {VmDisplayState.PROTECTED}
+
+
+def test_a_damaged_chunk_is_blamed_on_the_frames_file(tmp_path):
+    with Datacenter.simulate(TIGHT) as dc:
+        dc.fault("host_crash", "h1")
+        dc.run(5)
+        dc.write_run(tmp_path / "run")
+    frames = tmp_path / "run" / FRAMES
+    frames.write_bytes(b"\xff" * frames.stat().st_size)
+    with pytest.raises(InvalidInput, match=f"{FRAMES} is damaged"):
+        read(tmp_path / "run")
 
 
 def test_the_summary_tells_waiting_vms_from_stopped_ones():

@@ -21,6 +21,7 @@ import { readFileSync } from "node:fs";
 const { page, document, chunks, times } = JSON.parse(readFileSync(0, "utf8"));
 const { affectedVms, indexAt, Run, STATES, working } = await import(`${page}/run.js`);
 const { figures } = await import(`${page}/comparison.js`);
+const { downAt } = await import(`${page}/accounts.js`);
 const run = new Run(document, { chunk: async (number) => Uint8Array.fromHex(chunks[number]) });
 const found = [];
 for (const time of times) {
@@ -28,7 +29,7 @@ for (const time of times) {
   const { count, vmHost, vmState } = run.frames[indexAt(run, time)], { vms, hosts } = run.about;
   const shown = [...vmState].map((state, vm) => [vms[vm], [STATES[state], hosts[vmHost[vm]]]]);
   found.push({ ...figures(run, time), running: working(count), affected: affectedVms(count),
-    vms: Object.fromEntries(shown) });
+    down: downAt(run, time).flat().map(({ name }) => name), vms: Object.fromEntries(shown) });
 }
 console.log(JSON.stringify(found));
 """

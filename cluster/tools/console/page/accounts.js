@@ -23,6 +23,9 @@ export const isOpen = ({ began, ended }, time) => began <= time && !isOver(ended
 /** @param {Account} account @param {number} time */
 export const phaseOn = ({ phases }, time) => phases.findLast(({ began }) => began <= time) ?? phases[0];
 
+/** Whether it is the account of a VM that isn't meant to be running. @param {Account} account @param {number} time */
+export const isAtRest = (account, time) => account.kind === "vm" && phaseOn(account, time).cause === "order";
+
 /** @param {Account} account @param {number} time @returns {RecoveryEstimate | undefined} */
 export const estimateOn = ({ outlooks: estimates }, time) => estimates.findLast(({ began }) => began <= time + .001) ?? estimates[0];
 
@@ -40,7 +43,7 @@ export function closestToUsers(accounts, time) {
 
 /** All that is down at an instant, in groups that wait for the same; the most urgent first. @param {Run} run @param {number} time */
 export function downAt({ about }, time) {
-  const open = /** @type {Account[]} */ (about.accounts ?? []).filter((account) => isOpen(account, time)).sort(byUrgency(time));
+  const open = /** @type {Account[]} */ (about.accounts ?? []).filter((it) => isOpen(it, time) && !isAtRest(it, time)).sort(byUrgency(time));
   return [...Map.groupBy(open, (account) => {
     const estimate = estimateOn(account, time), wait = estimate?.waits[0];
     return wait ? `${wait.cause} ${wait.subject === wait.vm ? "" : wait.subject} ${estimate.end && estimate.end + estimate.due}` : phaseOn(account, time).cause;
@@ -63,8 +66,9 @@ export function namesOf(accounts) {
 
 /** Who of `accounts` is down, or else was, and for how long. @param {Account[]} accounts @param {number} time */
 export function downtimeOf(accounts, time) {
-  const open = accounts.filter((account) => isOpen(account, time)), named = closestToUsers(open.length ? open : accounts, time);
+  const failed = accounts.filter((it) => it.began <= time && !(isAtRest(it, it.began) && isAtRest(it, time))), all = failed.length ? failed : accounts;
+  const open = all.filter((it) => isOpen(it, time)), named = closestToUsers(open.length ? open : all, time);
   const [who, count] = namesOf(named), verbs = open.length ? ["has been", "have been"] : ["was", "were"];
   const isPartial = named.every(({ phases }) => phases.every(({ began, weight }) => began > time || weight < 1));
-  return `${who} ${verbs[Number(count > 1)]} ${isPartial ? "partly " : ""}down for ${named.length > 1 ? "up to " : ""}${exact(lasted(named[0], time))}`;
+  return `${who} ${verbs[Number(count > 1)]} ${isPartial ? "partly " : ""}${failed.length ? "down" : "stopped by an operator"} for ${named.length > 1 ? "up to " : ""}${exact(lasted(named[0], time))}`;
 }

@@ -9,7 +9,7 @@
  *   launched: boolean, used: number, fullest: number, moves: number | null, faults: number, alarms: number,
  *   loss: string, longest: number, level: string, summary: string }} Figures
  */
-import { downtimeOf, isOpen } from "./accounts.js";
+import { downAt, downtimeOf } from "./accounts.js";
 import { clock, number, percent, plural, seconds } from "./format.js";
 import { healthAt } from "./health.js";
 import { exact, outagesUntil } from "./outages.js";
@@ -24,7 +24,7 @@ import { indexAt, isInUse } from "./run.js";
 export function figures(run, time) {
   const until = Math.min(time, run.last), { level, summary } = healthAt(run, until);
   const begun = outagesUntil(run, until).flatMap(({ accounts }) => accounts),
-    early = level === "ok" && begun.some((account) => isOpen(account, until));
+    early = level === "ok" && downAt(run, until).length > 0;
   /** @param {string} name */
   const value = (name) => {
     const [at = 0, then = 0, growth = 0] = /** @type {number[][]} */ (run.about.totals[name]).findLast(([from]) => from <= until) ?? [];

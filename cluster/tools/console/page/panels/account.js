@@ -10,7 +10,7 @@ import { h } from "../ui.js";
 const MOST = 3;
 
 /** Shapes of phases, with their meanings. */
-export const SIGNS = { waits: "waiting for a timer", boots: "booting", stuck: "waiting for a repair", unexplained: "unexplained" };
+export const SIGNS = { waits: "waiting for a timer", boots: "booting", stuck: "waiting for a repair or an operator", unexplained: "unexplained" };
 
 /** @param {Phase} phase @returns {keyof typeof SIGNS} */
 export function signOf({ cause, ending }) {

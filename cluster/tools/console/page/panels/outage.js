@@ -3,7 +3,7 @@
  * @import { Outage } from "../outages.js"
  * @import { Page } from "../types.js"
  */
-import { closestToUsers, downAt, downtimeOf } from "../accounts.js";
+import { closestToUsers, downAt, downtimeOf, isAtRest } from "../accounts.js";
 import { clock, number, seconds } from "../format.js";
 import { healthAt } from "../health.js";
 import { exact, lasted, outagesUntil, titleOf } from "../outages.js";
@@ -17,7 +17,8 @@ const NEWS_S = 60;
 
 /** @param {Page} page */
 export function Trouble(page) {
-  const { run, time } = page, begun = outagesUntil(run, time), down = downAt(run, time);
+  const { run, time } = page, down = downAt(run, time);
+  const begun = outagesUntil(run, time).filter(({ accounts }) => !accounts.every((it) => isAtRest(it, it.began)));
   const news = begun.filter(({ end }) => !isOver(end, time - NEWS_S));
   const others = healthAt(run, time).problems.filter(([, , ofAccounts]) => !ofAccounts);
   return [

@@ -5,7 +5,7 @@
  * @import { Page } from "../types.js"
  * @typedef {NonNullable<ReturnType<typeof read>>} Shown
  */
-import { closestToUsers, downAt, downtimeOf, isOpen, lostUntil, phaseOn } from "../accounts.js";
+import { closestToUsers, downAt, downtimeOf, isAtRest, isOpen, lostUntil, phaseOn } from "../accounts.js";
 import { takeoversUntil } from "../fault_tolerance.js";
 import { clock, number, plural } from "../format.js";
 import { columnsOf, short } from "../names.js";
@@ -53,7 +53,7 @@ export function main(page) {
   const { down, outage, accounts } = shown, [worst] = closestToUsers(accounts, time);
   const lead = down.length
     ? DownNow(down, time, "p.say")
-    : h("div.account", h("p.say", `${titleOf(run, outage)}. ${downtimeOf(accounts, time)}.`), Bar(worst, time));
+    : h("div.account", h("p.say", `${isAtRest(worst, worst.began) && isAtRest(worst, time) ? "" : `${titleOf(run, outage)}. `}${downtimeOf(accounts, time)}.`), Bar(worst, time));
   return h("div.sheet", lead, Lanes(page, shown));
 }
 
@@ -99,7 +99,7 @@ function Lanes(page, shown) {
 }
 
 /** Clients without an answer, second by second, for each service. @param {Page} page @param {Shown} now @param {(...parts: any[]) => any} lane */
-function Clients({ run, time }, { gaps, first, span }, lane) {
+function Clients({ run, time }, { outage, gaps, first, span }, lane) {
   /** @type {Map<string, number>} */
   const watched = new Map();
   for (const [vm] of run.about.clients) watched.set(serviceOf(vm), (watched.get(serviceOf(vm)) ?? 0) + 1);
@@ -109,7 +109,8 @@ function Clients({ run, time }, { gaps, first, span }, lane) {
     const all = watched.get(name) ?? 1, clients = new Set(own.map(([, gap]) => gap.client)).size;
     const heights = Array.from({ length: bars }, (_, i) => {
       const from = first + i * step;
-      return from > time ? 0 : own.filter(([, { began, ended }]) => began < from + step / 2 && (ended ?? Infinity) > from + step / 2).length / all;
+      // A gap begins at the last response, which came before the failure.
+      return from > time || from + step / 2 < outage.at ? 0 : own.filter(([, { began, ended }]) => began < from + step / 2 && (ended ?? Infinity) > from + step / 2).length / all;
     });
     return h("div.row.service", { key: name, title: name }, h("span", short(name, NAME)),
       lane(heights.map((share, i) =>
