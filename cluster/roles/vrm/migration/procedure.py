@@ -147,6 +147,7 @@ class MigrationProcedure:
         for migration in self.core.migrations.under_way():
             if migration.source is host:
                 self.source_lost(migration.vm, FailoverCause.HALTED, last_seen_s)
+                self.core.operations.observe(migration.vm, VmState.UNKNOWN)
 
     def _reserve(self, migration: Migration) -> None:
         """Count the VM on its destination, and in the cluster of that host."""
