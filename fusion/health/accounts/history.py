@@ -47,7 +47,8 @@ class History(NamedTuple):
     def not_working(self) -> set[str]:
         """The VMs with an open outage or wait, whether or not an operator has ordered it."""
         outages = (it for own in self.record.outages.values() for it in own)
-        return {it.vm for it in (*outages, *self.waits) if it.to_s >= self.now_s}
+        waiting = {it.vm for it in self.waits if it.to_s >= self.now_s}
+        return waiting | {it.vm for it in outages if it.to_s >= self.now_s}
 
     @property
     def may_be_down(self) -> bool:
