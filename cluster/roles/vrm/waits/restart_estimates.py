@@ -108,6 +108,7 @@ class RestartEstimator:
         lost_s: float | None,
     ) -> list[Wait]:
         """Return the ``declared`` waits of ``vm`` with those for arrays and hosts."""
+        declared = [_with_earlier_verdict(vm, wait, hosts) for wait in declared]
         obstacles: list[Wait] = []
         if plan.starter is not Starter.OPERATOR and lost_s is not None:
             standby = vm.pair.standby if vm.pair else None
@@ -179,6 +180,13 @@ def _with_disk_timeout(vm: Vm, wait: Wait) -> Wait:
     of_pools = WaitCause.POOL_STALL, WaitCause.POOL_BLOCKED, WaitCause.CONTROLLER_BOOT
     if has_timed_out and wait.cause in (*_OF_ARRAYS, *of_pools):
         return wait.followed_by(Step(WaitCause.DISK_TIMEOUT, vm.name, math.inf))
+    return wait
+
+
+def _with_earlier_verdict(vm: Vm, wait: Wait, hosts: HostWaits) -> Wait:
+    """Spare a VM on local disks the wait for an array's verdict, if its host is back sooner."""
+    if vm.spec.local_host and wait.cause in _OF_ARRAYS and wait.subject not in vm.spec.arrays:
+        return min((wait, *hosts.for_own_host(vm)), key=lambda it: it.due_s)
     return wait
 
 
