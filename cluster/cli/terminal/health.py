@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from cluster.api.operations.outage_accounts import Accounts
+from cluster.cli.terminal.tables import vm_phrase
 from cluster.cli.terminal.text import paragraph
 from cluster.rpc.pools import condition_phrase, reason_of
 from cluster.rpc.v1 import vrm_pb2
@@ -14,6 +15,7 @@ from fusion.health.accounts.open_outages import OpenOutage, open_outages
 from fusion.health.accounts.words import format_span
 from fusion.health.recent_outages import describe_outages
 from fusion.health.verdict import Health, Level, Topic
+from fusion.vms.states import VmHealth
 
 if TYPE_CHECKING:
     from rich.text import Text
@@ -26,6 +28,13 @@ def health_heading(health: Health) -> Text:
     summary = "" if health.problems else f" · {health.summary}"
     style = {Level.OUTAGE: "bold red", Level.OK: ""}.get(health.level, "yellow")
     return Text(f"health: {health.level}{summary}", style)
+
+
+def vm_phrases(accounts: Accounts, status: vrm_pb2.Status) -> list[str]:
+    """Return the state of each VM. An outage that the VRM has not noticed also counts."""
+    down = accounts.down_vms
+    down -= {vm.spec.name for vm in status.vms if vm.health in (VmHealth.AT_REST, VmHealth.WAITING)}
+    return ["down" if vm.spec.name in down else vm_phrase(vm) for vm in status.vms]
 
 
 def problem_lines(health: Health, accounts: Accounts, status: vrm_pb2.Status) -> Iterator[str]:
