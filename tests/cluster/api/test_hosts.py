@@ -38,8 +38,8 @@ def check_attributes(thing: Fields) -> None:
 
 def test_the_tour_of_hosts(dc: Datacenter) -> None:
     seen = hosts.tour(dc)
-    assert seen[8:12] == [True, "succeeded", "maintenance", 0]
-    assert seen[14:18] == ["powered-off", "succeeded", "succeeded", "normal"]
+    assert seen[11:15] == [True, "succeeded", "maintenance", 0]
+    assert seen[17:21] == ["powered-off", "succeeded", "succeeded", "normal"]
     assert seen[-5:] == [*["Refused"] * 3, "InvalidInput", "Refused"]
 
 
