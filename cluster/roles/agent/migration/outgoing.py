@@ -21,6 +21,7 @@ from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Skip, SkipConditions
+from fusion.base.periods import ROUNDING_S
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
 from fusion.migration.precopy import GiveUp, SendRound
@@ -28,8 +29,6 @@ from fusion.migration.wire import DEVICE_STATE_BYTES, Cost
 from fusion.vms.states import VmState, vm_id
 
 log = Logger(__name__)
-
-_ROUNDING_S = 1e-6
 
 
 class Abandoned(FusionError):
@@ -142,7 +141,7 @@ class OutgoingMigration:
     async def _prepare(self) -> None:
         """Wait for the overhead, while the guest runs."""
         until_s = self._clock.now() + self.request.settings.overhead_s
-        while (left_s := until_s - self._clock.now()) > _ROUNDING_S:
+        while (left_s := until_s - self._clock.now()) > ROUNDING_S:
             await self._clock.sleep(min(left_s, self._context.interval_s))
             self._rounds.count_writes()
 
@@ -189,7 +188,7 @@ class OutgoingMigration:
             left_s = fleet.migrations.shutdown_left_s(host, vm)
         self._paused_s = self._clock.now()
         while left_s > 0:
-            await self._clock.sleep(min(max(left_s, _ROUNDING_S), PACKING_S))
+            await self._clock.sleep(min(max(left_s, ROUNDING_S), PACKING_S))
             await stream.keep_alive(0)
             self._check_ready()
             with host_group.change() as fleet:

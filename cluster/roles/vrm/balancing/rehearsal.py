@@ -19,6 +19,7 @@ from cluster.roles.vrm.balancing.balancer import Balancer
 from cluster.roles.vrm.balancing.load_history import LoadHistory
 from cluster.runtime.quiet import LEAD, LoadSource, Skip
 from fusion.arrays import Floats, some
+from fusion.base.periods import ROUNDING_S
 from fusion.hosts.compute.memory_costs import most_stalls
 from fusion.policy.balancing.estimates import planned_automations, sampled_every_s
 from fusion.policy.balancing.load_samples import MOST_KEPT, PER_INTERVAL, REMEMBERED
@@ -37,9 +38,6 @@ AT_ONCE = 320
 
 #: Samples after which a skip ends in any case, so that the cluster may be found at rest then.
 MOST_REHEARSED = 6000
-
-#: A sample at the very end of the lead may be the one that acts.
-ROUNDING_S = 1e-6
 
 
 class Rehearsal:
@@ -81,6 +79,7 @@ class Rehearsal:
         """
         current, history = self._current, self._balancer.histories[self._cluster.name]
         passed_s, plans = deque[float](maxlen=MOST_KEPT), 0
+        # A sample at the very end of the lead may be the one that acts.
         for at_s in self._instants_s(skip.at_s + skip.lasting_s + self._lead_s - ROUNDING_S):
             passed_s.append(at_s)
             if self._is_due(at_s, current.next_s) and self._makes_plans:

@@ -16,6 +16,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING, Task, TaskStatus
 from cluster.rpc.rolling import ROLL, duration_s, figures_phrase, is_patched, summary_phrase
 from cluster.rpc.v1 import rolling_pb2 as pb
+from fusion.base.periods import ROUNDING_S
 from fusion.base.reasons import caused_by
 from fusion.errors import FusionError
 from fusion.hosts.states import HostState
@@ -23,8 +24,6 @@ from fusion.units import format_duration
 
 #: Heartbeat intervals beyond a lease for which a roll waits for something that may never end.
 MOST_WAIT_HEARTBEATS = 60
-
-_ROUNDING_S = 1e-6
 
 
 class _Stopped(FusionError):
@@ -104,7 +103,7 @@ class RollProcedure:
     async def _work(self) -> None:
         roll = self.roll
         self._check_stop()
-        while (left_s := roll.order.work_s - roll.turn.work_s) > _ROUNDING_S:
+        while (left_s := roll.order.work_s - roll.turn.work_s) > ROUNDING_S:
             self._show("is being worked on")
             await self.core.clock.sleep(min(left_s, self.core.interval_s))
             self._check_stop()

@@ -12,10 +12,8 @@ from cluster.roles.vrm.api.inspection import InventorySnapshot
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import HostProcess, Instances
 from fusion.arrays import Ints, places
+from fusion.base.periods import ROUNDING_S
 from fusion.vms.states import vm_id
-
-#: Tolerance for timers that fire early by a rounding error.
-ROUNDING_S = 1e-6
 
 
 class SingleInstance(Invariant):
