@@ -3,4 +3,4 @@
 Nearly every command needs it, and ``importlib.metadata`` imports half of the standard library.
 """
 
-VERSION = "0.6.0"
+VERSION = "0.7.0"

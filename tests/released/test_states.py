@@ -172,3 +172,22 @@ def test_a_state_of_a_design_keeps_a_takeover_and_a_restart_from_a_copy() -> Non
         listed = there.world.run(list_failovers())
     assert [(each.vm_name, each.to_host) for each in listed.takeovers] == [("db", "h4")]
     assert [(each.vm_name, each.copy_every_s) for each in listed.failovers] == [("erp", 60)]
+
+
+def test_a_state_with_typical_values_keeps_its_keys_and_changes() -> None:
+    """Version 0.7.0 saved ``datacenters/typical.yaml`` after web had changed cluster and VLAN."""
+    folder = DATA / "state-with-typical-values"
+    saved = WorldState.read(folder).datacenter
+    assert [cluster.autostart_gap_s for cluster in saved.clusters] == [20, 0]
+    assert [cluster.migration.stream_bps for cluster in saved.clusters] == [15e9, 0]
+    assert (saved.arrays[0].racks, saved.arrays[0].takeover_s) == (("r1", "r2"), 10)
+    assert dict(saved.pools["tank"].controllers) == {f"b{n}": f"store-{n}" for n in (1, 2, 3)}
+
+    with Datacenter.simulate(folder) as dc:
+        assert [vm.name for vm in dc.vms if vm.container] == ["build"]
+        web = dc.vms["web"]
+        assert (web.cluster, web.host, dc.net.ports["web"].state) == ("new", "b1", "wrong-vlan")
+        dc.net.port_groups["web"].set(vlan=10)
+        dc.run(5)
+        assert dc.net.ports["web"].state == "up"
+        dc.check()
