@@ -19,6 +19,7 @@ COMMON = ("--datacenter", "--json", "--no-wait")
 _COMMENT = (
     "<!-- Written by scripts/write_command_reference.py from the help texts. Do not edit. -->\n"
 )
+_EXAMPLE = re.compile(r"(Example[^:]*: |)(fusion .*)")
 _CODE = re.compile(r"(?<!\w)'([^'\n]+)'(?!\w)|(?<![\w-])(--[a-z][a-z0-9-]*)|(\S*[<*_|\[]\S*)")
 
 
@@ -64,8 +65,12 @@ def _descendants(words: str, command: Any) -> Iterator[tuple[str, Any]]:
 
 def _description(words: str, command: Any) -> Iterator[str]:
     for paragraph in f"{command.help}\n\n{command.epilog or ''}".strip().split("\n\n"):
-        is_table = paragraph.startswith("\b")
-        yield f"```text{paragraph[1:]}\n```\n" if is_table else f"{_markdown(paragraph)}\n"
+        if paragraph.startswith("\b"):
+            yield f"```text{paragraph[1:]}\n```\n"
+        elif example := _EXAMPLE.fullmatch(" ".join(paragraph.split())):
+            yield f"{example[1]}`{example[2]}`\n"
+        else:
+            yield f"{_markdown(paragraph)}\n"
     if _below(command) and not command.invoke_without_command:
         return
     shown = [each for each in command.params if not each.hidden]
