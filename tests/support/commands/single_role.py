@@ -14,6 +14,7 @@ from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
 
 PATIENCE_S = 120.0
+PRELOADED = "tests.support.commands.preloaded"
 _EXIT_S = 5.0
 
 
@@ -21,14 +22,7 @@ _EXIT_S = 5.0
 def _copies():
     """Return a context that forks processes from one that has already loaded slow modules."""
     context = multiprocessing.get_context("forkserver")
-    context.set_forkserver_preload(
-        [
-            "pytest",
-            "cluster.tools.chaos.simulated.seeds",
-            "cluster.tools.survey.result",
-            "tests.support.worlds.small_worlds",
-        ]
-    )
+    context.set_forkserver_preload([PRELOADED])
     return context
 
 
