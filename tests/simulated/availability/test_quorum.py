@@ -320,12 +320,12 @@ def test_a_removed_host_has_no_vote():
 def test_power_management_keeps_a_vote_to_spare():
     saving = {"drs": {"interval": "1m"}, "power_management": True}
     with simulate("proxmox", 5, cluster=saving) as dc:
-        dc.run("12m")
+        dc.run("12m", skip_quiet=True)
         for _ in range(2):  # the host on standby replaces the first that dies
             on = [host for host in dc.hosts if host.state == "normal"]
             assert len(on) == 4
             on[0].crash()
-            dc.run("5m")
+            dc.run("5m", skip_quiet=True)
         assert (resets(dc), len(running(dc))) == ({}, 5)
 
 

@@ -52,7 +52,7 @@ def test_a_rack_takes_the_arrays_in_it(tmp_path, keys, least_s, most_s):
 
 
 def test_the_only_rack_takes_all_arrays(tmp_path):
-    run = simulate(tmp_path, with_array(TWO_RACKS[:1], "a1"), [A_IS_DARK], 450).run
+    run = simulate(tmp_path, with_array(TWO_RACKS[:1], "a1", boot=90), [A_IS_DARK], 180).run
     assert "array-boot" in causes_in(account_of(run))
 
 

@@ -69,7 +69,7 @@ def test_a_protected_vm_stops_with_its_lost_volume_and_starts_with_a_new_one():
 
 def test_a_lost_copy_protects_nothing_and_is_sent_anew():
     sites = {
-        "second_site": {"name": "other"},
+        "second_site": {"name": "other", "bandwidth": "10Gbit/s"},
         "site_groups": [{"name": "shop", "vms": "on-h1", "every": "15m"}],
     }
     with pooled(top=sites) as dc:
@@ -79,7 +79,7 @@ def test_a_lost_copy_protects_nothing_and_is_sent_anew():
             assert (dc.sites.groups["shop"].state, dc.sites.groups["shop"].age_s) == ("late", None)
             with pytest.raises(FusionError, match="lost"):
                 dc.sites.groups["shop"].fail_back(force=True)
-        dc.run("6m")  # for 33 GiB at 1 Gbit/s
+        dc.run("90s")  # for 33 GiB
         assert dc.sites.groups["shop"].state == "protected"
         dc.sites.groups["shop"].fail_back()
         assert losses(dc)["on-h1"] == 0

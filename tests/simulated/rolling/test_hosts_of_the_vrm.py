@@ -8,14 +8,14 @@ from tests.support.availability.cold_starts import HOSTS, estate, vm
 BINDINGS = ["belongs_to_host", "pinned_to"]
 
 
-def lab(binding="belongs_to_host", count=2, hosts=3):
+def lab(binding="belongs_to_host", count=2, hosts=3, host_boot="20s"):
     names = {f"vrm-{number}": f"h{number}" for number in range(1, count + 1)}
     own = (
         vm(name, boot=40, host=host, **{binding: host if binding == "pinned_to" else True})
         for name, host in names.items()
     )
     file = estate("fusioncompute", vm("app", host="h3"), *own)
-    file["hosts"] = [HOSTS | {"count": hosts, "boot": "20s"}]
+    file["hosts"] = [HOSTS | {"count": hosts, "boot": host_boot}]
     return Datacenter.simulate(file | {"vrm": {"vms": list(names), "takeover": "30s"}})
 
 
@@ -83,6 +83,6 @@ def test_a_roll_ends_if_the_host_of_the_other_vrm_dies():
 
 
 def test_a_roll_of_thirty_hosts():
-    with lab(hosts=30) as dc:
+    with lab(hosts=30, host_boot="1s") as dc:
         assert dc.hosts.roll_maintenance().status == "succeeded"
         assert running_vrms(dc) == ["vrm-1", "vrm-2"]

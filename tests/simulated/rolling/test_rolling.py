@@ -4,6 +4,7 @@ import pytest
 
 from cluster import InvalidInput, NotFound, Refused
 from tests.support.migration.patching import down, host_states, running
+from tests.support.plugins.seeded_tests import at_night
 
 HOSTS = ["h1", "h2", "h3", "h4"]
 
@@ -37,11 +38,13 @@ def rebooted(dc):
 
 
 @pytest.mark.parametrize(
-    ("bring_back", "duration_s", "migrations"),
-    [(False, 1893, 25), pytest.param(True, 2294, 40, marks=pytest.mark.nightly)],
+    ("boot", "bring_back", "duration_s", "migrations"),
+    [("10s", False, 733, 25), *at_night(("5m", False, 1893, 25), ("5m", True, 2294, 40))],
 )
-def test_twenty_databases_take_as_long_as_with_single_orders(bring_back, duration_s, migrations):
-    hosts, vms = {"memory": "256GiB", "boot": "5m"}, {"count": 20, "memory": "32GiB", "vcpus": 4}
+def test_twenty_databases_take_as_long_as_with_single_orders(
+    boot, bring_back, duration_s, migrations
+):
+    hosts, vms = {"memory": "256GiB", "boot": boot}, {"count": 20, "memory": "32GiB", "vcpus": 4}
     with running(hosts=hosts, vms=vms) as dc:
         roll = rolled(dc, bring_back=bring_back)
         assert (roll.duration_s, roll.migrations) == (pytest.approx(duration_s, 0.01), migrations)
