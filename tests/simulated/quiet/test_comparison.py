@@ -53,7 +53,8 @@ def with_fault(tree, kind, lasts_s=171, target=None):
 def test_every_kind_of_fault(kind):
     pool = {"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB", "used": "5GiB"}
     tree = SHOP | {"storage": {"pools": [pool]}} if kind is FaultKind.DISK_LOSS else SHOP
-    outcome, differences = compare(with_fault(tree, kind))
+    lasts_s = 40 if kind is FaultKind.PARTITION else 171  # no time is skipped during a partition
+    outcome, differences = compare(with_fault(tree, kind, lasts_s))
     assert differences == []
     assert outcome.skipped_s >= 60
 
@@ -107,12 +108,13 @@ def test_random_latencies_are_those_of_the_exact_run():
     assert "fault slow_link was active" in [each.why for each in outcome.quiet.not_skipped]
 
 
-def test_vms_wait_for_a_repair():
-    outcome, differences = compare(with_fault(FULL, FaultKind.HOST_CRASH, 600, "h3"))
+@pytest.mark.parametrize(("lasts_s", "skipped_s"), [(171, 120), *at_night((600, 360))])
+def test_vms_wait_for_a_repair(lasts_s, skipped_s):
+    outcome, differences = compare(with_fault(FULL, FaultKind.HOST_CRASH, lasts_s, "h3"))
     assert differences == []
-    assert outcome.availability.failover_s[0] > 600
-    assert outcome.services[0].lost_s > 600
-    assert outcome.skipped_s >= 360
+    assert outcome.availability.failover_s[0] > lasts_s
+    assert outcome.services[0].lost_s > lasts_s
+    assert outcome.skipped_s >= skipped_s
 
 
 def test_a_protected_vm_loses_its_host():
@@ -151,7 +153,8 @@ def rare_faults(per_hour, datacenter):
 
 @pytest.mark.seeds(1)
 @pytest.mark.parametrize(
-    ("name", "minutes"), [("shop", 15), *at_night(*((name, 60) for name in DATACENTERS))]
+    ("name", "minutes"),
+    [("shop", 8), *at_night(("shop", 15), *((name, 60) for name in DATACENTERS))],
 )
 def test_random_faults(name, minutes, seed, is_listed):
     datacenter = described(DATACENTERS[name])
@@ -160,7 +163,7 @@ def test_random_faults(name, minutes, seed, is_listed):
     outcome, differences = compare(request.with_seed(seed))
     assert differences == []
     if is_listed:  # a slow link prevents every skip, and may last for most of a run
-        assert outcome.skipped_s >= {15: 120, 60: 1800}[minutes]
+        assert outcome.skipped_s >= {8: 120, 15: 120, 60: 1800}[minutes]
 
 
 @pytest.mark.parametrize(
