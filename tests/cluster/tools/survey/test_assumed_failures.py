@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from tests.cluster.tools.survey.few_failures import only_failures
 from tests.cluster.tools.survey.short_surveys import deaths
 from tests.cluster.tools.survey.test_quick import VM, survey, written
 
@@ -48,6 +49,7 @@ def test_what_a_known_part_shows_too_is_not_marked(tmp_path, first_rack, vms_in_
     assert (spot.failure, spot.assumed) == (f"rack {example} loses power", ())
 
 
+@only_failures("array|datastore|storage")
 def test_a_full_datastore_does_not_stand_for_its_assumed_array(fusion, tmp_path):
     file = written(tmp_path, hosts=[HOST | {"name": "h1"}], vms=[VM | {"name": "db"}])
     spots = marks(fusion("chaos", "survey", file, "--jobs", "1", "--json").document["weak_spots"])

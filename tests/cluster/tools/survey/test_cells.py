@@ -17,6 +17,7 @@ from tests.support.commands.single_role import result_alone
 from tests.support.experiments.planned_pairs import planned_pairs
 from tests.support.experiments.small_estate import ESTATE, array, hosts, vm
 from tests.support.generated.split_and_whole import differences_of_failures, load
+from tests.support.plugins.seeded_tests import rest_at_night
 
 #: Each VM is a service. The hosts with one number share a rack.
 RACKS = ESTATE | {
@@ -119,13 +120,16 @@ def _pairs(file):
     return {first.name[0] + second.name[0] for first, second in of_hosts}, before, after
 
 
-def test_failures_in_different_cells_are_no_pair_unless_one_hits_the_vcenter(tmp_path):
-    clusters, before, after = result_alone(_pairs, write(tmp_path))
-    assert clusters == {"aa", "bb", "cc"}
-    # 9 hosts, 2 racks and 3 arrays. A host pairs with 2 hosts, 2 racks and 1 array; a rack with
-    # 9 hosts, 1 rack and 2 arrays; the arrays with 6 and 3 hosts, and 2 racks each.
-    assert (before, after) == (14 * 13, 9 * 5 + 2 * 12 + 8 + 5)
-    assert result_alone(_pairs, write(tmp_path, **VCENTER))[0] >= {"ab", "ba", "cb", "bc"}
+@pytest.mark.parametrize("keys", rest_at_night([{}, VCENTER]), ids=["plain", "vcenter"])
+def test_failures_in_different_cells_are_no_pair_unless_one_hits_the_vcenter(tmp_path, keys):
+    clusters, before, after = result_alone(_pairs, write(tmp_path, **keys))
+    if keys is VCENTER:
+        assert clusters >= {"ab", "ba", "cb", "bc"}
+    else:
+        assert clusters == {"aa", "bb", "cc"}
+        # 9 hosts, 2 racks and 3 arrays. A host pairs with 2 hosts, 2 racks and 1 array; a rack with
+        # 9 hosts, 1 rack and 2 arrays; the arrays with 6 and 3 hosts, and 2 racks each.
+        assert (before, after) == (14 * 13, 9 * 5 + 2 * 12 + 8 + 5)
 
 
 @pytest.mark.parametrize(

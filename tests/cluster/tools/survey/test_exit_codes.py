@@ -9,8 +9,11 @@ import pytest
 
 from cluster.cli.chaos.survey_runs import exit_code
 from cluster.tools.survey.result import Verdict
+from tests.cluster.tools.survey.few_failures import only_failures
 from tests.cluster.tools.survey.results import result
-from tests.support.commands.cli_output import Fusion, fusion_alone
+from tests.support.commands.cli_output import CommandResult, Fusion, run_command
+from tests.support.commands.single_role import result_alone
+from tests.support.plugins.seeded_tests import rest_at_night
 
 FILE = """
 datacenter: shop
@@ -40,14 +43,21 @@ def test_exit_codes(results: list, stopped: bool, code: int) -> None:
     assert exit_code(results, stopped) == code
 
 
-def test_the_document_does_not_depend_on_the_number_of_processes(tmp_path: Path) -> None:
+def survey(file: Path, failures: str, jobs: str) -> CommandResult:
+    with only_failures(failures):
+        return run_command("chaos", "survey", str(file), "--json", "--jobs", jobs)
+
+
+@pytest.mark.parametrize("failures", rest_at_night(["(a1|san-1) dies|VM", "."]), ids=["few", "all"])
+def test_the_document_does_not_depend_on_the_number_of_processes(
+    tmp_path: Path, failures: str
+) -> None:
     file = tmp_path / "shop.yaml"
     # One host still has pairs of failures, with the array and the VRM.
     file.write_text(FILE.replace("count: 2", "count: 1"), encoding="utf-8")
-    one, three = (
-        fusion_alone("chaos", "survey", str(file), "--json", "--jobs", jobs) for jobs in ("1", "3")
-    )
+    one, three = (result_alone(survey, file, failures, jobs) for jobs in ("1", "3"))
     assert one.code == 0, one.err
+    assert one.document["pairs_tried"] > 1
     assert one.out == three.out
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from cluster.tools.survey.analysis.harm import TrialResult
 from cluster.tools.survey.simulation.trials import Trials
+from tests.cluster.tools.survey.few_failures import only_failures
 from tests.released.interfaces import fusion
 
 SOURCE = {
@@ -35,6 +36,7 @@ def test_the_survey_is_unfinished_and_names_the_cause(monkeypatch, tmp_path):
 
 
 @pytest.mark.parametrize(("problem", "verdict"), [("", "met"), ("db ran twice", "uncertain")])
+@only_failures("host h1 dies|VM db hangs")
 def test_no_objective_is_met_after_a_violation(monkeypatch, tmp_path, problem, verdict):
     usual = Trials._results
 

@@ -6,6 +6,8 @@ from xml.etree import ElementTree
 
 import pytest
 
+from tests.cluster.tools.survey.few_failures import only_failures
+
 HOSTS = [{"name": f"h{n}", "rack": f"r{n}", "cores": 8, "memory": "32GiB"} for n in (1, 2, 3)]
 VM = {"vcpus": 1, "memory": "2GiB", "boot": "4s"}
 VMS = [
@@ -57,6 +59,7 @@ def test_vms_outside_services_are_not_hidden_by_an_equal_host(fusion, tmp_path):
     assert {failure.split()[0] for failure in singles} == {"host", "rack", "switch", "array"}
 
 
+@only_failures("^host ")
 def test_vms_outside_services_are_followed_until_they_return(fusion, tmp_path):
     vms = [*VMS[:2], VM | {"name": "slow", "initial_host": "h3", "boot": "20s"}]
     file = written(tmp_path, vms=vms, services=[{"name": "erp", "needs": [{"all": "db"}]}])
@@ -66,6 +69,7 @@ def test_vms_outside_services_are_followed_until_they_return(fusion, tmp_path):
     assert fates["host h3 dies"] == [("slow", "restarted")]
 
 
+@only_failures("^host ")
 def test_a_vm_that_its_host_starts_waits_only_for_the_repair(fusion, tmp_path):
     file = written(tmp_path, vms=[VMS[2] | {"autostart": True}])
     singles = {

@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 import yaml
 
 from tests.cluster.tools.survey.short_surveys import deaths
@@ -45,18 +46,15 @@ def test_a_full_survey_without_services_has_that_order_too(tmp_path):
     assert spots[0] == "array san-1 dies"
 
 
-def test_the_largest_cause_of_the_worst_service_leads(tmp_path):
+@pytest.mark.parametrize(("strict", "role"), [("db", "array"), ("wiki", "host")])
+def test_the_largest_cause_of_the_worst_service_leads(tmp_path, strict, role):
     vms = [VM | {"name": "db"}, VM | {"name": "wiki", "ha": False}]
-
-    def first_spot(strict):
-        objectives = {"db": "99%", "wiki": "99%", strict: "99.9999%"}
-        services = [
-            {"name": name, "needs": [{"all": name}], "objective": objective}
-            for name, objective in objectives.items()
-        ]
-        design = {"hosts": HOSTS, "vms": vms, "services": services}
-        result = deaths(tmp_path, design, roles=ROLES, pairs=False)
-        assert result.weak_spots[0].failure == result.services[0].causes[0].failure
-        return result.weak_spots[0].failure.split()[0]
-
-    assert (first_spot("db"), first_spot("wiki")) == ("array", "host")
+    objectives = {"db": "99%", "wiki": "99%", strict: "99.9999%"}
+    services = [
+        {"name": name, "needs": [{"all": name}], "objective": objective}
+        for name, objective in objectives.items()
+    ]
+    design = {"hosts": HOSTS, "vms": vms, "services": services}
+    result = deaths(tmp_path, design, roles=ROLES, pairs=False)
+    assert result.weak_spots[0].failure == result.services[0].causes[0].failure
+    assert result.weak_spots[0].failure.split()[0] == role

@@ -154,7 +154,7 @@ def _whole(
 @pytest.mark.timeout(900)
 @pytest.mark.seeds(1)
 @pytest.mark.parametrize(
-    ("design", "step"), [("plain", 3), *at_night(*((each, 1) for each in DESIGNS))]
+    ("design", "step"), [("plain", 10), *at_night(("plain", 3), *((each, 1) for each in DESIGNS))]
 )
 def test_harms_and_weak_spots_are_those_of_the_exact_survey(
     tmp_path: Path, design: str, step: int, seed: int, is_listed: bool

@@ -8,8 +8,10 @@ import pytest
 
 from cluster.files.datacenter import load
 from cluster.files.datacenter.resolved import resolved_text
+from tests.cluster.tools.survey.few_failures import only_failures
 
 VM = {"vcpus": 1, "memory": "4GiB", "boot": "4s"}
+PROTECTED = {"fault_tolerance": {"interval": "200ms"}}
 SERVICES = [{"name": name, "needs": [{"all": name}]} for name in ("db", "web")]
 CEPH = {
     "pools": [{"name": "ceph", "like": "ceph", "hosts": "h*", "disks": "1TiB", "used": "500GiB"}]
@@ -74,7 +76,7 @@ def test_the_numbers_are_those_of_the_survey_and_the_study(fusion, tmp_path):
 
 
 def test_equal_hosts_take_down_different_services(fusion, tmp_path):
-    file = written(tmp_path, "san")
+    file = written(tmp_path, "san", 2, vms=("db", "web"))
     first, second = compare(fusion, file, file).document["designs"]
     tried = [it["failure"] for it in first["survey"]["singles"] if it["host"] and it["effects"]]
     assert len(tried) == 1
@@ -82,6 +84,7 @@ def test_equal_hosts_take_down_different_services(fusion, tmp_path):
     assert (second["name"], second["better"], second["worse"]) == ("san.yaml (2)", [], [])
 
 
+@only_failures("^host ")
 def test_replicas_lose_writes_also_outside_services(fusion, tmp_path):
     on_zfs = [VM | {"name": "wiki", "volumes": [{"size": "10GiB", "datastore": "zfs"}]}]
     on_array = [VM | {"name": "db", "volumes": [{"size": "10GiB", "datastore": "lun"}]}]
@@ -112,8 +115,9 @@ def test_copies_without_space_bring_no_redundancy(fusion, tmp_path):
     assert tight["better"] == []
 
 
+@only_failures("^host ")
 def test_fault_tolerance_needs_a_third_host_for_a_new_standby(fusion, tmp_path):
-    protected = {"vms": ["db"], "vm": {"fault_tolerance": True}}
+    protected = {"vms": ["db"], "vm": PROTECTED}
     files = [written(tmp_path, f"ft{hosts}", hosts, **protected) for hosts in (2, 3)]
     designs = compare(fusion, *files).document["designs"]
     two, three = (each["failures"]["host"]["redundancy"] for each in designs)
@@ -277,17 +281,19 @@ def test_nothing_is_better_in_a_design_that_lacks_cpu(fusion, tmp_path):
     assert any("short of CPU by 900 MHz" in each["text"] for each in design["worse"])
 
 
+@only_failures("^host ")
 def test_lost_protection_and_usable_storage_are_shown(fusion, tmp_path):
     apart = [
         {"name": "c", "rules": [{"name": "apart", "kind": "keep-apart", "vms": ["db", "web"]}]}
     ]
-    today = written(tmp_path, "today", vm={"fault_tolerance": True}, clusters=apart)
+    today = written(tmp_path, "today", vm=PROTECTED, clusters=apart)
     first, zfs = compare(fusion, today, written(tmp_path, "zfs", storage=ZFS)).document["designs"]
     assert (None, "protection") in topics(zfs, "worse") & topics(zfs, "not_compared")
     assert (first["capacity"]["storage_bytes"], zfs["capacity"]["storage_bytes"]) == (None, 1 << 40)
     assert (None, "storage") in topics(zfs, "not_compared")
 
 
+@only_failures("^host ")
 def test_vms_of_hosts_are_not_counted_as_affected(fusion, tmp_path):
     file = tmp_path / "controllers.yaml"
     own = {"name": "cvm{}", "count": 3, "belongs_to_host": True, "initial_host": ["h1", "h2", "h3"]}

@@ -44,7 +44,8 @@ WANTED = (
 @pytest.mark.timeout(900)
 @pytest.mark.seeds(1)
 @pytest.mark.parametrize(
-    ("wanted", "kinds"), [("platforms", 1), *at_night(*((each, 9) for each in WANTED))]
+    ("wanted", "kinds"),
+    [("platforms", 0), *at_night(("platforms", 1), *((each, 9) for each in WANTED))],
 )
 def test_trials_of_generated_datacenters_agree_with_exact_ones(
     tmp_path: Path, wanted: str, kinds: int, seed: int

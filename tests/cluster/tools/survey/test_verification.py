@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 from collections import Counter
 from collections.abc import Iterator
@@ -28,6 +29,7 @@ from cluster.tools.survey.yearly.verification import Agreement, judged
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import Datacenter
 from tests.support.commands.cli_output import Fusion
+from tests.support.plugins.seeded_tests import rest_at_night
 
 FILE = """
 datacenter: shop
@@ -97,9 +99,12 @@ def _one_of_each_kind(datacenter: Datacenter) -> Iterator[DrawnFailure]:
         yield DrawnFailure(failure, rate, (day + 0.5) * 24 * HOUR_S, 3 * HOUR_S)
 
 
-def test_hours_of_each_kind_of_failure_are_skipped(tmp_path: Path) -> None:
+@pytest.mark.parametrize("failures", rest_at_night(["a1 dies|web hangs", "."]), ids=["few", "all"])
+def test_hours_of_each_kind_of_failure_are_skipped(tmp_path: Path, failures: str) -> None:
     datacenter = _load(tmp_path, EVERYTHING)
-    drawn = list(_one_of_each_kind(datacenter))
+    drawn = [
+        each for each in _one_of_each_kind(datacenter) if re.search(failures, str(each.failure))
+    ]
     year = simulate_year(datacenter, drawn, YEAR_S, 60.0)
     assert not year.problem
     assert year.skipped_s > YEAR_S - len(drawn) * 600.0

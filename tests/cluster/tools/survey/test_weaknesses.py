@@ -34,6 +34,10 @@ PLANNED = {
         ("records", "rack r1 loses power", "all VMs in records-*"),
         ("labs", "uplink n6.eth0 fails", "affecting labs"),
     ],
+    "practice": [
+        ("images", "host n1 dies", "it needs GPU model t4"),
+        ("login", "host n2 dies", "no HA for login"),
+    ],
     "factory": [
         ("scada", "host h1 dies", "it needs field"),
         ("gate", "dies", "(clusters.ha)"),
@@ -46,7 +50,11 @@ PLANNED = {
 
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
-    ("name", "pairs"), [("clinic", 0), *at_night(*((name, PAIRS) for name in PLANNED))]
+    ("name", "pairs"),
+    [
+        ("practice", 0),
+        *at_night(("clinic", 0), ("bank", PAIRS), ("clinic", PAIRS), ("factory", PAIRS)),
+    ],
 )
 def test_planned_weaknesses_are_among_the_first_ten(name: str, pairs: int) -> None:
     alone(find_planned_weaknesses, name, pairs, patience_s=500.0)
