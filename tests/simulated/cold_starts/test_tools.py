@@ -25,6 +25,7 @@ from tests.support.availability.cold_starts import (
     write_experiment,
 )
 from tests.support.commands.single_role import result_alone
+from tests.support.experiments.forecasts import forecast_of
 from tests.support.plugins.seeded_tests import rest_at_night
 
 RETURNING = ["slow array", "delayed autostart", "autostarts in turn", "steps"]
@@ -58,7 +59,7 @@ def test_a_power_cut_is_a_weak_spot_only_if_something_stays_down(tmp_path, name,
 
 def forecast_s(dc, fault):
     target = fault.get("targets", "lab")
-    found = dc.forecast(fault["kind"], target, duration=fault.get("lasts"))
+    found = forecast_of(dc, fault["kind"], target, duration=fault.get("lasts"))
     assert found.unfinished is None
     return next((it.lost_s for it in found.services if it.service == "shop"), 0.0)
 
@@ -81,7 +82,7 @@ def test_a_forecast_knows_how_long_a_guest_has_waited(waited_s, gives_up):
         dc.run(3 + waited_s)
         foreseen_s = forecast_s(dc, H1_DIES)
         strike(dc, H1_DIES)
-        dc.run("5m")
+        dc.run("5m", skip_quiet=True)
         assert (dc.services["shop"].state == "down") == gives_up
         assert foreseen_s == (None if gives_up else pytest.approx(118, abs=5))
 

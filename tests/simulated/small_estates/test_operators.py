@@ -19,6 +19,7 @@ from tests.support.availability.cold_starts import (
     write_experiment,
 )
 from tests.support.commands.single_role import result_alone
+from tests.support.experiments.forecasts import forecast_of
 from tests.support.plugins.seeded_tests import rest_at_night
 from tests.support.storage.small_estates import crash, replicated, two_node_vsan, vm
 from tests.support.worlds.resume_trial import events_since_resume, resumed
@@ -81,7 +82,7 @@ def test_a_host_without_a_copy_needs_the_disks():
 def test_a_forecast_has_the_restart_and_the_age_of_the_copy():
     with Datacenter.simulate(replicated("15m")) as dc:
         dc.run("4m", skip_quiet=True)
-        found = dc.forecast("host_crash", "h1")
+        found = forecast_of(dc, "host_crash", "h1")
     assert found.services[0].lost_s == pytest.approx(142, abs=6)
     assert any("up to 4m" in cause for cause in found.causes)
 
@@ -114,7 +115,7 @@ def test_a_forecast_knows_who_has_the_votes(first, second, stays_up):
     with Datacenter.simulate(two_node_vsan()) as dc:
         dc.fault(*first)
         dc.run(120)
-        found = dc.forecast(*second)
+        found = forecast_of(dc, *second)
     assert found.unfinished is None
     assert [service.lost_s for service in found.services] == ([] if stays_up else [None, None])
 
@@ -260,6 +261,6 @@ def test_a_forecast_does_not_take_the_boot_of_a_host_for_a_rebuild():
     with Datacenter.simulate(two_node_vsan()) as dc:
         dc.fault(*WITNESS_LOST)
         dc.run(30)
-        causes = dc.forecast(*H2_DIES, duration=60).causes
+        causes = forecast_of(dc, *H2_DIES, duration=60).causes
         assert any("is blocked" in cause for cause in causes)
         assert not any("rebuild" in cause for cause in causes)

@@ -13,13 +13,14 @@ from tests.support.availability.splits import (
     pool,
     start,
 )
+from tests.support.experiments.forecasts import forecast_of
 
 CEPH = {"storage": pool(stall="6s")["storage"]}
 
 
 def forecast(dc, written):
     keys = dict(written)
-    return dc.forecast(keys.pop("kind"), *keys.pop("targets"), duration=20, **keys)
+    return forecast_of(dc, keys.pop("kind"), *keys.pop("targets"), duration=20, **keys)
 
 
 CASES = {

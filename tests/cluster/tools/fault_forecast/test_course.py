@@ -11,10 +11,13 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.commands.exports import present_of
 from tests.support.commands.single_role import alone, result_alone
-from tests.support.experiments.lab_experiments import DB, LAB
+from tests.support.experiments.forecasts import forecast_of
+from tests.support.experiments.lab_experiments import CLIENT, DB, HOSTS, LAB
 
 SHOP = LAB | {"services": [{"name": "shop", "needs": [{"all": "db"}]}]}
+ONE_HOST = SHOP | {"hosts": [HOSTS | {"count": 1}]}
 GUEST_CLUSTER = {
+    "hosts": [HOSTS],
     "vms": [DB, {"name": "node-{}", "count": 2, "vcpus": 1, "memory": "1GiB"}],
     "guest_clusters": [{"name": "orders", "vms": "node-*"}],
 }
@@ -22,8 +25,8 @@ GUEST_CLUSTER = {
 
 @pytest.mark.parametrize("keys", [{}, GUEST_CLUSTER], ids=["skips", "cannot-skip"])
 def test_a_steady_world_that_cannot_skip_is_extrapolated(keys):
-    with Datacenter.simulate(SHOP | keys) as dc:
-        found = dc.forecast("array_crash", "san-1", duration="4h")
+    with Datacenter.simulate(ONE_HOST | keys) as dc:
+        found = forecast_of(dc, "array_crash", "san-1", duration="4h")
     [shop] = found.services
     assert shop.lost_s == pytest.approx(4 * 3600, abs=10)
     assert found.unfinished is None
@@ -31,7 +34,7 @@ def test_a_steady_world_that_cannot_skip_is_extrapolated(keys):
 
 
 def forecast_of_a_dead_array(keys):
-    with Datacenter.simulate(SHOP | keys) as dc:
+    with Datacenter.simulate(ONE_HOST | keys) as dc:
         now = present_of(dc)
     return forecast(now, Fault(FaultKind.ARRAY_CRASH, 0.0, 4 * 3600.0, ("san-1",)))
 
@@ -52,6 +55,7 @@ def test_requests_without_a_short_common_period_are_extrapolated(intervals, is_e
 
 
 RARE_TRAFFIC = {
+    "hosts": [HOSTS],
     "vms": [DB, DB | {"name": "app", "initial_host": "h2"}],
     "networks": {},
     "traffic": [{"name": "report", "from": "app", "to": "db", "port": 80, "every": "1h"}],
@@ -78,8 +82,8 @@ def test_a_sender_of_one_request_an_hour_does_not_cut_a_forecast_short(keys):
     ],
 )
 def test_a_long_fault_by_chance_costs_its_share_of_the_whole_time(kind, keys, share):
-    with Datacenter.simulate(SHOP) as dc:
-        found = dc.forecast(kind, "h1", duration="4h", planes=["service"], **keys)
+    with Datacenter.simulate(ONE_HOST | CLIENT) as dc:
+        found = forecast_of(dc, kind, "h1", duration="4h", planes=["service"], **keys)
     [shop] = found.services
     assert shop.lost_s / (4 * 3600) == pytest.approx(share, rel=0.3)
     assert any("fault is random" in note for note in found.notes)

@@ -8,6 +8,7 @@ import pytest
 
 from cluster import Datacenter
 from tests.support.availability.platform_estates import simulate
+from tests.support.experiments.forecasts import forecast_of
 
 VMS = {
     "vm-1": {"boot": "30s", "on_guest_fault": "restart"},
@@ -34,7 +35,7 @@ OUTAGES: dict[str, tuple[int, Callable[[Datacenter], object]]] = {
 
 def check_forecast(dc: Datacenter, host: str) -> list[str]:
     """Compare the restart of vm-3 with its forecast; return the causes of that."""
-    found, began_s = dc.forecast("host_crash", host), dc.now
+    found, began_s = forecast_of(dc, "host_crash", host), dc.now
     dc.fault("host_crash", host)
     dc.run(5)
     dc.wait_until(lambda: dc.vms["vm-3"].state == "running")

@@ -9,16 +9,14 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.commands.exports import present_of
 
+VM = {"vcpus": 1, "memory": "2GiB", "boot": "2s"}
 ESTATE = {
     "clusters": [{"name": it} for it in "abc"],
     "hosts": [
-        {"name": it + "{}", "count": 3, "cluster": it, "cores": 8, "memory": "32GiB"}
+        {"name": it + "{}", "count": 2, "cluster": it, "cores": 8, "memory": "32GiB"}
         for it in "abc"
     ],
-    "vms": [
-        {"name": f"vm-{it}", "cluster": it, "vcpus": 1, "memory": "2GiB", "initial_host": f"{it}1"}
-        for it in "abc"
-    ],
+    "vms": [VM | {"name": f"vm-{it}", "cluster": it, "initial_host": f"{it}1"} for it in "abc"],
     "services": [{"name": f"shop-{it}", "needs": [{"any": f"vm-{it}"}]} for it in "abc"],
 }
 

@@ -11,6 +11,7 @@ from cluster.tools.fault_forecast.survey_start import survey_start
 from fusion.errors import Refused
 from tests.support.availability.platform_estates import cut, resets, simulate
 from tests.support.commands.exports import present_of
+from tests.support.experiments.forecasts import forecast_of
 
 QUORUM = {"cluster": {"quorum": {"watchdog": "6s"}}, "host": {"boot": "30s"}}
 OWN = {"own": {"initial_host": "h2", "ha": False, "autostart": True}}
@@ -21,7 +22,7 @@ def test_a_host_has_no_vote_until_it_has_booted(after_s: float, is_reset: bool) 
     with simulate("none", 2, off=1, **QUORUM) as dc:
         dc.hosts["h3"].on(wait=False)
         dc.run(after_s)
-        found = dc.forecast("host_crash", "h1")
+        found = forecast_of(dc, "host_crash", "h1")
         dc.fault("host_crash", "h1")
         dc.run(20)
         assert ("h2" in resets(dc)) == is_reset
@@ -34,7 +35,7 @@ def test_an_added_host_does_not_count_until_it_has_booted(hosts: int, is_reset: 
     with simulate("none", hosts, **QUORUM) as dc:
         dc.hosts.add("new", wait=False)
         dc.run(10)
-        found, began_s = dc.forecast("host_crash", "h1"), dc.now
+        found, began_s = forecast_of(dc, "host_crash", "h1"), dc.now
         dc.fault("host_crash", "h1")
         dc.run(20)
         assert bool(resets(dc)) == is_reset
@@ -55,14 +56,14 @@ def test_a_host_that_dies_while_it_boots_gives_no_vote(begins: str) -> None:
         dc.run(15)
         dc.hosts["h3"].crash()
         dc.run(5)
-        found = dc.forecast("host_crash", "h1")
+        found = forecast_of(dc, "host_crash", "h1")
     assert found.vms
     assert not any(vm.runs_after_s for vm in found.vms)
 
 
 def test_a_reboot_lasts_until_the_host_has_booted() -> None:
     with simulate("none", 2, vms=OWN, host={"boot": "90s"}) as dc:
-        [own] = (vm for vm in dc.forecast("reboot", "h2").vms if vm.vm == "own")
+        [own] = (vm for vm in forecast_of(dc, "reboot", "h2").vms if vm.vm == "own")
     assert (own.restarts_on, own.why_down) == ("h2", None)
     assert 100 < own.runs_after_s < 105
 
@@ -81,7 +82,7 @@ def test_a_host_that_is_cut_off_is_not_said_to_be_off() -> None:
     with simulate("none", 3, **QUORUM) as dc:
         cut(dc, "h3")
         dc.run(60)
-        [cause] = dc.forecast("host_crash", "h1").causes
+        [cause] = forecast_of(dc, "host_crash", "h1").causes
     assert cause.endswith("add a vote: bring h3 back into the cluster")
 
 
@@ -90,7 +91,7 @@ def test_a_cluster_without_a_quorum_has_forecasts_but_no_survey() -> None:
         assert not present_of(dc).without_quorum
         dc.fault("host_crash", "h1")
         dc.run(30)
-        found = dc.forecast("host_crash", "h2")
+        found = forecast_of(dc, "host_crash", "h2")
         with pytest.raises(Refused, match="cluster lab has no quorum"):
             survey_start(present_of(dc))
     assert list(found.causes) == ["cluster lab has already lost quorum"]

@@ -11,10 +11,11 @@ from fusion.health.accounts.causes import WaitCause
 from fusion.health.accounts.waits import Wait
 from tests.support.availability.cold_starts import HOSTS, ONBOOT, estate, vm
 from tests.support.commands.exports import present_of
+from tests.support.experiments.forecasts import forecast_of
 
 
 def lab(**of_first):
-    first = vm("web-1", boot=120, shutdown=20, **of_first)
+    first = vm("web-1", boot=60, shutdown=20, **of_first)
     file = estate("none", first, vm("web-2", host="h2", ha=False))
     file["services"] = [{"name": "shop", "needs": [{"any": "web-*"}]}]
     return Datacenter.simulate(file | {"hosts": [HOSTS], "clients": [{"vms": "web-*"}]})
@@ -42,7 +43,7 @@ DELAYED = ONBOOT | {"autostart_delay": "100s"}
 #: Keys of web-1, what happens to it, the seconds until the forecast, and its wait by then.
 STATES = {
     "is being fenced": ({}, crash, 6, "fencing"),
-    "boots after a restart by HA": ({"restart_priority": "high"}, crash, 100, "guest-boot"),
+    "boots after a restart by HA": ({"restart_priority": "high"}, crash, 30, "guest-boot"),
     "boots after a start": ({}, start, 10, "guest-boot"),
     "shuts down for a reboot": ({}, reboot, 10, "guest-boot"),
     "reboots": ({}, reboot, 30, "guest-boot"),
@@ -62,10 +63,10 @@ def test_a_forecast_repeats_the_return_that_is_under_way(state):
         disturb(dc)
         dc.run(after_s)
         assert [wait.cause for wait in present_of(dc).waits] == [cause]
-        forecast = dc.forecast("host_crash", "h2", duration="1h")
+        forecast = forecast_of(dc, "host_crash", "h2", duration="1h")
         assert not [note for note in forecast.notes if "differs" in note]
         dc.fault("host_crash", "h2")
-        dc.run(350)
+        dc.run(290, skip_quiet=True)
         [shop] = forecast.services
         assert dc.services["shop"].state != "down"
         assert dc.services["shop"].lost_s > 20
@@ -87,7 +88,7 @@ def test_a_forecast_explains_vms_without_clients_while_others_return():
     with Datacenter.simulate(estate("none", *vms)) as dc:
         crash(dc)
         dc.run(90)
-        forecast = dc.forecast("array_crash", "nas", duration=50)
+        forecast = forecast_of(dc, "array_crash", "nas", duration=50)
     causes = {it.name: [phase.cause for phase in it.phases] for it in forecast.accounts}
     assert causes["dns"] == ["no-storage"]
     assert causes["late"][-1] == "guest-boot"
@@ -98,8 +99,8 @@ def test_a_host_without_vms_returns_in_the_copy_too():
     with Datacenter.simulate(estate("none", vm("app"), hosts=[HOSTS | {"count": 2}])) as dc:
         dc.fault("host_crash", "h2", duration=40)
         dc.run(20)
-        [shop] = dc.forecast("host_crash", "h1", duration="1h").services
+        [shop] = forecast_of(dc, "host_crash", "h1", duration="1h").services
         dc.fault("host_crash", "h1")
-        dc.run(150)
+        dc.run(150, skip_quiet=True)
         assert shop.lost_s == pytest.approx(dc.services["shop"].lost_s, abs=3)
         assert dc.vms["app"].host == "h2"

@@ -26,6 +26,7 @@ from cluster.tools.survey.simulation.trials import trials
 from cluster.tools.survey.survey import MeasuredCost, Survey
 from cluster.tools.survey.yearly.causes import costs_of
 from tests.support.commands.single_role import result_alone
+from tests.support.experiments.forecasts import forecast_of
 
 QUORUM = {"quorum": {"watchdog": "5s"}}
 NETWORK = "management network is down"
@@ -142,14 +143,14 @@ def test_the_option_reaches_failures_and_experiments(tmp_path: Path, platform: s
 
 def test_a_forecast_names_the_lost_quorum(tmp_path: Path) -> None:
     with Datacenter.simulate(design(tmp_path, 2, QUORUM)) as dc:
-        found = dc.forecast("host_crash", "h1")
+        found = forecast_of(dc, "host_crash", "h1")
     assert [vm.restarts_on for vm in found.vms] == [None] * 3
     assert found.causes[0].startswith("h2 loses quorum and resets; add a vote")
 
 
 def test_a_forecast_follows_autostart(tmp_path: Path) -> None:
     with Datacenter.simulate(design(tmp_path, 3, QUORUM)) as dc:
-        found = dc.forecast("host_hang", "h2")
+        found = forecast_of(dc, "host_hang", "h2")
     assert [(vm.restarts_on, vm.why_down) for vm in found.vms if vm.vm == "own"] == [("h2", None)]
 
 
