@@ -1,7 +1,6 @@
 """A step that is added to the restart plan shows in all answers, without code in any of them."""
 
 import json
-import subprocess
 import sys
 
 import pytest
@@ -23,7 +22,7 @@ from tests.support.availability.cold_starts import (
     vm,
 )
 from tests.support.commands.exports import present_of
-from tests.test_repository import ROOT
+from tests.support.commands.single_role import result_alone
 
 ORIGINAL = restart_plan
 LAB = estate("none", vm("app", boot=20))
@@ -51,11 +50,10 @@ def delay_after_fencing():
     replace_everywhere(with_delay, ORIGINAL)
 
 
-def in_new_process(*arguments):
-    """Return what this file prints. Workers that an earlier test has started lack the delay."""
-    command = [sys.executable, "-m", __name__, *arguments]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True)
-    return float(done.stdout)
+def delayed(work, *arguments):
+    """Do ``work`` in a new process. Workers that an earlier test has started lack the delay."""
+    replace_everywhere(ORIGINAL, with_delay)
+    return work(*arguments)
 
 
 @pytest.mark.parametrize("after_s", [5, 20, 55])
@@ -70,7 +68,7 @@ def test_status_promises_the_real_return(after_s):
 
 
 def test_a_forecast_has_the_step():
-    assert in_new_process("forecast") == LOST_S
+    assert result_alone(delayed, forecast_lost_s) == LOST_S
 
 
 def test_an_experiment_has_the_step(tmp_path):
@@ -82,7 +80,7 @@ def test_an_experiment_has_the_step(tmp_path):
 def test_a_survey_has_the_step(tmp_path):
     file = tmp_path / "lab.yaml"
     file.write_text(json.dumps(LAB))
-    assert in_new_process("survey", str(file)) == LOST_S
+    assert result_alone(delayed, surveyed_harm, str(file), "host h1 dies").lost_s == LOST_S
 
 
 def forecast_lost_s():
@@ -90,9 +88,3 @@ def forecast_lost_s():
         now = present_of(dc)
     [shop] = forecast(now, Fault(FaultKind.HOST_CRASH, 0.0, 600.0, ("h1",))).services
     return shop.lost_s
-
-
-if __name__ == "__main__":
-    replace_everywhere(ORIGINAL, with_delay)
-    is_survey = sys.argv[1] == "survey"
-    print(surveyed_harm(sys.argv[2], "host h1 dies").lost_s if is_survey else forecast_lost_s())

@@ -7,6 +7,7 @@ from cluster.files.datacenter.loader import NO_FILE, load
 from cluster.roles.vrm.vms.faulty_guests import FaultyGuests
 from cluster.simulated.invariants.availability.guest_responses import GuestResponses
 from tests.support.commands.exports import export
+from tests.support.experiments.forecasts import forecast_of
 from tests.support.experiments.lab_experiments import (
     CLIENT,
     HOSTS,
@@ -223,27 +224,27 @@ def test_forty_guests_time_out_by_their_own_limits():
 @pytest.mark.parametrize(("lost_s", "stays_down"), [(100, False), (3600, True)])
 def test_a_forecast_does_not_leave_it_out(lost_s, stays_down):
     with Datacenter.simulate(lab("120s")) as dc:
-        (service,) = dc.forecast("array_crash", "san-1", duration=lost_s).services
+        (service,) = forecast_of(dc, "array_crash", "san-1", duration=lost_s).services
     assert service.lost_s == (None if stays_down else pytest.approx(lost_s, abs=5))
 
 
 def test_a_forecast_counts_the_boot_of_the_hosts_of_a_pool():
     hosts = {"hosts": [HOSTS | {"boot": "60s"}]}
     with Datacenter.simulate(lab("300s", POOL | hosts)) as dc:
-        (service,) = dc.forecast("host_crash", "h2", "h3", duration=280).services
+        (service,) = forecast_of(dc, "host_crash", "h2", "h3", duration=280).services
     assert service.lost_s is None
 
 
 def test_a_forecast_without_an_end_names_the_timeout():
     with Datacenter.simulate(lab("120s")) as dc:
-        forecast = dc.forecast("array_crash", "san-1")
+        forecast = forecast_of(dc, "array_crash", "san-1")
     assert "after 2m without storage, db will also need a reboot" in " ".join(forecast.causes)
 
 
 def test_forecasts_and_exports_of_a_timed_out_guest_keep_its_settings(tmp_path):
     with Datacenter.simulate(lab()) as dc:
         lose_storage(dc, 50)
-        forecast = dc.forecast("host_crash", "h3")
+        forecast = forecast_of(dc, "host_crash", "h3")
         (exported,) = load(str(export(dc, tmp_path / "now.yaml"))).vms
     assert {wait.cause for each in forecast.accounts for wait in each.awaited} == {"disk-timeout"}
     assert exported.spec.on_guest_fault == "restart"

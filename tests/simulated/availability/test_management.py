@@ -8,6 +8,7 @@ from cluster import Datacenter, FusionError, Refused, TaskFailed, Unreachable
 from cluster.roles.vrm.management.switch import KIND
 from tests.support.availability.platform_estates import between, estate, running, simulate, starts
 from tests.support.commands.cli_output import run_command
+from tests.support.experiments.forecasts import forecast_of
 
 ONE = {"vms": ["vm-1"]}
 TWO = {"vms": ["vm-1", "vm-2"]}
@@ -215,7 +216,7 @@ def test_a_forecast_knows_the_active_vm_of_the_manager():
         dc.vms["vm-1"].stop()
         dc.run("45s")
         dc.vms["vm-1"].start()
-        (vm,) = dc.forecast("host_crash", "h2").vms
+        (vm,) = forecast_of(dc, "host_crash", "h2").vms
         assert vm.runs_after_s > 50
 
 
@@ -224,7 +225,7 @@ def test_a_forecast_knows_that_the_vm_of_the_manager_does_not_work(hangs):
     with simulate("fusioncompute", vrm=ONE) as dc:
         dc.fault("guest_hang", "vm-1") if hangs else dc.vms["vm-1"].stop()
         dc.run("40s")
-        restarts = {it.vm: it.restarts_on for it in dc.forecast("host_crash", "h2").vms}
+        restarts = {it.vm: it.restarts_on for it in forecast_of(dc, "host_crash", "h2").vms}
         assert restarts["vm-2"] is None
 
 

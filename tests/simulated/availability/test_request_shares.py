@@ -9,7 +9,7 @@ import pytest
 from cluster import Datacenter
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
-from fusion.chaos.experiment.evidence import Evidence, Judgement
+from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, Judgement
 
 DATACENTER = """
 datacenter: lab
@@ -49,7 +49,7 @@ def experiment(folder: Path, faults: str, conditions: str, pace: str = PATIENT) 
         f"faults: [{faults}], {conditions}}}",
         encoding="utf-8",
     )
-    return carry_out(load(str(folder / "case.yaml")))
+    return carry_out(load(str(folder / "case.yaml")), control=NO_CONTROL)
 
 
 @pytest.mark.parametrize(

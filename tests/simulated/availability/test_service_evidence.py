@@ -14,7 +14,9 @@ from cluster.tools.chaos.file import load
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
 from fusion.availability.services.states import ServiceState
 from fusion.availability.services.traffic import TrafficSilences
+from fusion.chaos.experiment.evidence import NO_CONTROL
 from fusion.errors import InvalidInput
+from tests.support.experiments.forecasts import forecast_of
 from tests.support.generated.views import Views
 
 
@@ -53,7 +55,7 @@ def experiment(tmp_path):
         (tmp_path / "dc.yaml").write_text(json.dumps(source))
         keys = {"question": "Is it safe?", "datacenter": "dc.yaml", "settle": 0, **keys}
         (tmp_path / "it.yaml").write_text(json.dumps({"duration": 25, **keys}))
-        return carry_out(load(str(tmp_path / "it.yaml")))
+        return carry_out(load(str(tmp_path / "it.yaml")), control=NO_CONTROL)
 
     return run
 
@@ -179,7 +181,7 @@ def test_the_leader_stays_in_forecasts_and_saved_states(tmp_path):
             "db-2",
             pytest.approx(5),
         )
-        assert dc.forecast("guest_hang", "db-2").services[0].lost_s == pytest.approx(5, abs=0.1)
+        assert forecast_of(dc, "guest_hang", "db-2").services[0].lost_s == pytest.approx(5, abs=0.1)
         state = dc.save_state(tmp_path / "state")
     with Datacenter.simulate(state) as dc:
         dc.run(5)
@@ -196,14 +198,14 @@ def test_a_forecast_ends_no_outage_of_a_deleted_vm():
     ) as dc:
         dc.vms["db-1"].stop("force")
         dc.vms["db-1"].delete()
-        (data,) = dc.forecast("host_crash", "h3").services
+        (data,) = forecast_of(dc, "host_crash", "h3").services
         assert (data.down_already, data.lost_s) == (True, None)
 
 
 def test_a_forecast_waits_for_vms_that_only_the_client_of_a_service_asks():
     services = [{"name": "data", "needs": [{"any": "db-1"}]}]
     with Datacenter.simulate(PAIR | {"services": services, "clients": [{"vms": ["db-2"]}]}) as dc:
-        (data,) = dc.forecast("guest_hang", "db-1").services
+        (data,) = forecast_of(dc, "guest_hang", "db-1").services
         dc.fault("guest_hang", "db-1")
         dc.run(45)
         assert data.lost_s == pytest.approx(dc.services["data"].lost_s, abs=2)
@@ -264,7 +266,7 @@ def test_failures_count_whether_or_not_users_reach_their_sender(peers):
 
 
 def test_traffic_without_a_request_is_no_evidence(experiment):
-    source = APART | {"traffic": [SHOP["traffic"][0] | {"every": "1h"}]}
+    source = APART | {"traffic": [SHOP["traffic"][0] | {"every": "2m"}]}
     faults = [{"kind": "partition", "targets": "h1", "peers": "h2", "lasts": 3}]
     found = experiment(source, duration=5, faults=faults, expectations=["service_lost_s <= 1s"])
     assert found.verdict.judgement == "inconclusive"

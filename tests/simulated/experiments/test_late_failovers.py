@@ -9,7 +9,7 @@ import pytest
 from cluster.tools.chaos import runner
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
-from fusion.chaos.experiment.evidence import Evidence, Judgement
+from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, Judgement
 
 PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIVE
 
@@ -41,7 +41,7 @@ def run(
         f"faults: [{faults}], orders: [{orders}], expectations: [{expect}]}}",
         encoding="utf-8",
     )
-    return carry_out(load(str(folder / "case.yaml")))
+    return carry_out(load(str(folder / "case.yaml")), control=NO_CONTROL)
 
 
 def judgements(evidence: Evidence) -> list[Judgement]:

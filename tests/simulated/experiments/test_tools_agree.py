@@ -13,6 +13,7 @@ from cluster.simulated.runs.changes import AddedFault
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.commands.single_role import result_alone
+from tests.support.experiments.forecasts import forecast_of
 from tests.support.experiments.lab_experiments import LAB, POOL, db_with, fault, simulate
 from tests.support.experiments.tool_answers import (
     Question,
@@ -91,10 +92,10 @@ def test_all_tools_give_the_same_downtime(row, tmp_path):
 @pytest.mark.parametrize("at_s", [330, *at_night(20, 200)])
 def test_the_spread_of_a_forecast_covers_the_wait_for_a_rare_sample_of_drs(at_s, tmp_path):
     file = tmp_path / "dc.yaml"
-    file.write_text(json.dumps(LAB | tight("20GiB", drs={"interval": "1h"})), "utf-8")
+    file.write_text(json.dumps(LAB | tight("2GiB", drs={"interval": "1h"})), "utf-8")
     with Datacenter.simulate(file) as dc:
         dc.run(at_s, skip_quiet=True)
-        forecast = dc.forecast("host_crash", "h1")
+        forecast = forecast_of(dc, "host_crash", "h1")
         dc.fault("host_crash", "h1")
         dc.run("10m", skip_quiet=True)
         (failover,) = dc.failovers.to_dicts()
@@ -110,7 +111,7 @@ def test_a_forecast_and_an_experiment_agree_on_the_takeover_by_a_standby(kind, t
     (fate,) = run.fates
     with Datacenter.simulate(tmp_path / "dc.yaml") as dc:
         dc.run(10)
-        (row,) = dc.forecast(kind, "h1", duration="24h").vms
+        (row,) = forecast_of(dc, kind, "h1", duration="24h").vms
         dc.fault(kind, "h1")
         dc.run(10)
         assert row.restarts_on == dc.vms["db"].host != "h1"

@@ -8,6 +8,7 @@ from cluster.rpc.v1 import vrm_pb2
 from cluster.tools.survey.analysis.services import services_of
 from tests.support.commands.exports import export, present_of
 from tests.support.experiments import lab_experiments
+from tests.support.experiments.forecasts import forecast_of
 from tests.support.placement.host_vms import LOCAL, SHARED, estate
 from tests.support.storage.local_disks import described
 from tests.support.worlds.site import site
@@ -207,17 +208,17 @@ def test_a_roll_takes_its_planned_time(own, options):
 
 def test_forecasts_and_surveys_leave_it_out():
     with simulate(app={"initial_host": ["h1", "h2", "h3"]}) as dc:
-        assert [vm.vm for vm in dc.forecast("host_crash", "h1").vms] == ["app1"]
+        assert [vm.vm for vm in forecast_of(dc, "host_crash", "h1").vms] == ["app1"]
         services = services_of(present_of(dc).settled).services
         assert [service.name for service in services] == ["app1", "app2", "app3"]
         dc.hosts["h2"].off(migrate=True)
-        assert all(vm.restarts_on == "h3" for vm in dc.forecast("host_crash", "h1").vms)
+        assert all(vm.restarts_on == "h3" for vm in forecast_of(dc, "host_crash", "h1").vms)
 
 
 def test_a_forecast_begins_without_a_named_one_whose_host_is_off():
     with simulate(services=SERVICE) as dc:
         dc.hosts["h1"].off(migrate=True)
-        found = dc.forecast("host_crash", "h2")
+        found = forecast_of(dc, "host_crash", "h2")
         assert {vm.restarts_on for vm in found.vms if not vm.down_already} == {"h3"}
 
 
