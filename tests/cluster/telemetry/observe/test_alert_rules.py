@@ -12,6 +12,7 @@ from tests.cluster.telemetry.observe.test_rules import (
     HOST,
     LAB,
     OF,
+    RATES,
     SCRAPED,
     TIMING,
     TROUBLE,
@@ -123,4 +124,4 @@ def test_no_rule_divides_by_the_rates_of_a_pause(tmp_path: Path) -> None:
         "sum(client:fusion_availability:ratio)": None,
         "sum(datacenter:fusion_clock:rate)": 0.0,
     }
-    assert yields(written(tmp_path, TIMING), "5s", series, {"2m": expected}) == ""
+    assert yields(written(tmp_path, TIMING, *RATES), "5s", series, {"2m": expected}) == ""

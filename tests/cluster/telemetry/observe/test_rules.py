@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import json
+import os
 import shutil
 import subprocess
+from copy import deepcopy
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -36,7 +40,10 @@ VM = f'{OF},vm="i-00000001",vm_name="web"'
 
 def promtool(*words: str | Path) -> str:
     """Return what promtool finds fault with; nothing if it is content."""
-    done = subprocess.run(["promtool", *words], capture_output=True, text=True, check=False)
+    thrifty = os.environ | {"GOGC": "800", "GOMAXPROCS": "1"}  # it makes much garbage
+    done = subprocess.run(
+        ["promtool", *words], env=thrifty, capture_output=True, text=True, check=False
+    )
     return done.stdout + done.stderr if done.returncode else ""
 
 
@@ -45,26 +52,31 @@ def rules(tmp_path: Path) -> list[Path]:
     return written(tmp_path, TIMING)
 
 
+@cache
+def rule_files(timing: Timing) -> dict[str, Any]:
+    texts = {"alerts.yaml": alerts_yaml, "recordings.yaml": recordings_yaml}
+    return {name: yaml.safe_load(text(LAB, timing)) for name, text in texts.items()}
+
+
 def written(tmp_path: Path, timing: Timing, *names: str) -> list[Path]:
     """Write the rules without their words, which promtool would compare too.
 
-    If there are ``names``, only these alerts and the recordings that they use: promtool would
-    evaluate all others just as often.
+    If there are ``names``, only these alerts and recordings, and the recordings that the alerts
+    use: promtool would evaluate all others just as often.
     """
-    files = {"alerts.yaml": alerts_yaml, "recordings.yaml": recordings_yaml}
-    documents = [yaml.safe_load(text(LAB, timing)) for text in files.values()]
-    alerting, recording = (document["groups"][0] for document in documents)
+    files = deepcopy(rule_files(timing))
+    alerting, recording = (document["groups"][0] for document in files.values())
     if names:
         alerting["rules"] = [rule for rule in alerting["rules"] if rule["alert"] in names]
-        used = " ".join(rule["expr"] for rule in alerting["rules"])
+        used = " ".join([*names, *(rule["expr"] for rule in alerting["rules"])])
         ages = [it for it in recording["rules"] if it.get("labels", {}).get("rule") in names]
         used += " ".join(rule["expr"] for rule in ages)
         ratios = [it for it in recording["rules"] if it["record"] in used and "labels" not in it]
         recording["rules"] = ratios + ages
     for rule in alerting["rules"]:
         del rule["annotations"]
-    for name, document in zip(files, documents, strict=True):
-        (tmp_path / name).write_text(yaml.safe_dump(document), encoding="utf-8")
+    for name, document in files.items():
+        (tmp_path / name).write_text(json.dumps(document), encoding="utf-8")
     return [tmp_path / name for name in files]
 
 
@@ -76,10 +88,10 @@ def fires(folder: Path, series: dict[str, str], expected: dict[str, dict[str, An
     """
     at: list[dict[str, Any]] = []
     rules = written(folder, TIMING, *(when.split()[1] for when in expected))
+    known = {one.name: one for one in alerts(LAB, TIMING)}
     for when, labels in expected.items():
         minute, name = when.split()
-        alert = next(one for one in alerts(LAB, TIMING) if one.name == name)
-        carried = {"severity": alert.severity.value, "datacenter": LAB, **labels}
+        carried = {"severity": known[name].severity.value, "datacenter": LAB, **labels}
         at.append(
             {
                 "eval_time": minute,
@@ -99,7 +111,7 @@ def fires(folder: Path, series: dict[str, str], expected: dict[str, dict[str, An
         ],
     }
     file = folder / "test.yaml"
-    file.write_text(yaml.safe_dump(document), encoding="utf-8")
+    file.write_text(json.dumps(document), encoding="utf-8")
     return promtool("test", "rules", file)
 
 
@@ -133,11 +145,12 @@ def yields(
         ],
     }
     file = rules[0].parent / "expressions.yaml"
-    file.write_text(yaml.safe_dump(document), encoding="utf-8")
+    file.write_text(json.dumps(document), encoding="utf-8")
     return promtool("test", "rules", file)
 
 
 NOBODY: dict[str, str] = {}
+RATES = ("datacenter:fusion_clock:rate", "client:fusion_availability:ratio")
 
 #: What Prometheus, or the page of a whole datacenter, adds to every sample.
 SCRAPED = 'job="fusion-lab",instance="127.0.0.1:17001",role="vrm",process="vrm"'
@@ -267,7 +280,7 @@ def test_rates_have_enough_scrapes_to_compare(scrape_s: float, tmp_path: Path) -
     # Scrape 23 fails. A series that is 5 minutes old has ended in Prometheus 3, but not yet in 2.
     scrapes = (20, 21, 22, 23) if scrape_s < 300 else (20, 21, 22)
     at = {promql_duration(scrape * scrape_s): expected for scrape in scrapes}
-    assert yields(written(tmp_path, timing), f"{step}s", series, at) == ""
+    assert yields(written(tmp_path, timing, *RATES), f"{step}s", series, at) == ""
 
 
 def failing(scrape_s: float) -> str:
