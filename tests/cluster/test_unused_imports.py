@@ -100,7 +100,8 @@ def test_a_plain_file_is_validated_without_experiments_and_policies(tmp_path: Pa
 
 
 def test_an_experiment_on_a_small_datacenter_does_not_import_the_split(tmp_path: Path) -> None:
-    modules = imported_by_command(f"chaos run {write_estate_experiment(tmp_path)}", 1)
+    file = write_estate_experiment(tmp_path, duration="15s")
+    modules = imported_by_command(f"chaos run {file}", 1)
     assert among(modules, ("fusion.cells.split", "fusion.cells.extraction")) == []
 
 

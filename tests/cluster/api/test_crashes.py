@@ -86,8 +86,8 @@ def test_removing_a_crashed_host_ends_its_fault() -> None:
 
 def test_a_host_on_standby_stays_off() -> None:
     clusters = [{"name": "c", "drs": True, "power_management": {"aggressiveness": 9}}]
-    with Datacenter.simulate(FILE | {"clusters": clusters}) as dc:
-        dc.wait_until(lambda: any(host.standby for host in dc.hosts), timeout="2h")
+    with Datacenter.simulate(FILE | {"clusters": clusters, "heartbeat": {"interval": "30s"}}) as dc:
+        dc.wait_until(lambda: any(host.standby for host in dc.hosts), timeout="2h", every="1m")
         before = off(dc)
         dc.hosts[before[0]].crash()
         dc.faults.heal()

@@ -16,6 +16,7 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.errors import FusionError, NotFound, Refused
 from tests.support.library_tour import HOST, VM
 from tests.support.library_tour.faults import tour
+from tests.support.plugins.seeded_tests import at_night
 
 SMALL = {
     "datacenter": "small",
@@ -99,13 +100,14 @@ def test_all_faults_are_healed_also_in_a_process_that_hangs() -> None:
         dc.wait_until(lambda: all(host.state == "normal" for host in dc.hosts))
 
 
-def test_every_kind_has_an_effect_and_the_record_repeats_it(tmp_path: Path) -> None:
+@pytest.mark.parametrize("step", [4, *at_night(1)], ids=["every fourth", "all"])
+def test_every_kind_has_an_effect_and_the_record_repeats_it(step: int, tmp_path: Path) -> None:
     target = {"host": "cna-2", "vm": "web-1", "array": "san", "datastore": "gold", "vrm": "vrm"}
     target |= {"uplink": "cna-1.eth0", "gateway": "gateway", "physical_switch": "*"}
     target |= {"vrm_node": "vrm-2", "array_node": "san-b", "site": "other"}
     local = [{"name": "ssd", "hosts": "cna-2", "capacity": "1TiB"}]
     with Datacenter.simulate(WHOLE | {"storage": WHOLE["storage"] | {"local": local}}) as dc:
-        for kind in (each for each in FaultKind if each is not FaultKind.NODE_LOSS):
+        for kind in [each for each in FaultKind if each is not FaultKind.NODE_LOSS][::step]:
             spec = kind.spec
             first = (key for key in spec.keys if key.name in spec.example or key.default is None)
             options = {key.name: spec.example.get(key.name, key.example) for key in first}

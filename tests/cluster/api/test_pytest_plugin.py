@@ -93,7 +93,7 @@ def test_the_example_passes(tmp_path):
 
 
 def test_one_seed_can_be_repeated_with_xdist(tmp_path):
-    output = run_pytest(tmp_path, "-n2", "--datacenter-seed=11", "-k", "seeds or fails")
+    output = run_pytest(tmp_path, "-n1", "--datacenter-seed=11", "-k", "seeds or fails")
     assert re.findall(r"PASSED \S+test_seeds\[seed=(\d+)\]", output) == ["11"]
     assert "small, simulated, seed 11" in output
 

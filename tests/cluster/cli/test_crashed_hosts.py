@@ -11,7 +11,7 @@ HOSTS = [HOST | {"name": f"{rack}{{}}", "rack": rack} for rack in "ab"]
 @pytest.fixture
 def dc(tmp_path, monkeypatch):
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))
-    with Datacenter.simulate({"datacenter": "rooms", "hosts": HOSTS}, speed=1) as dc:
+    with Datacenter.simulate({"datacenter": "rooms", "hosts": HOSTS}, speed=5) as dc:
         dc.serve_commands()
         yield dc
 

@@ -13,13 +13,13 @@ def serve(tmp_path, monkeypatch):
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))
     served = []
 
-    def start(*clusters):
+    def start(*clusters, speed=1):
         hosts = [
             {"name": f"{each['name']}-{{}}", "count": 2, "cores": 4, "memory": "16GiB"}
             | {"cluster": each["name"]}
             for each in clusters
         ]
-        dc = Datacenter.simulate({"clusters": list(clusters), "hosts": hosts}, speed=1)
+        dc = Datacenter.simulate({"clusters": list(clusters), "hosts": hosts}, speed=speed)
         served.append(dc)
         dc.serve_commands()
 
@@ -76,7 +76,7 @@ def test_drs_set_changes_nothing_if_it_cannot_tell_which_cluster(serve, fusion):
 
 @pytest.mark.parametrize("feature", ["FT", "HA"])
 def test_vm_show_gives_the_command_that_turns_a_feature_on(serve, fusion, feature):
-    serve({"name": "lab"})
+    serve({"name": "lab"}, speed=10)
     assert fusion("vm", "create", "web", "--no-ha", "--start").code == 0
     advice = re.search(rf"^{feature} +off; .*'fusion (.*)'", fusion("vm", "show", "web").out, re.M)
     assert fusion(*shlex.split(advice[1])).code == 0

@@ -10,6 +10,7 @@ from cluster.files.datacenter.resolved import resolved_text
 from cluster.tools.chaos.runner import ExperimentProgress
 from cluster.tools.remedies.trial import Trial, TrialOutcome
 from tests.cluster.tools.remedies.experiments import PAIR_WITHOUT_HA, vm, written
+from tests.support.commands.cli_output import fusion_alone
 
 LINE = "ha: true  # in vms: db"
 RUN = ("chaos", "run", "test.yaml")
@@ -21,9 +22,9 @@ def loaded(tmp_path, monkeypatch):
     return written(tmp_path, {"vms": [vm("db", "h1", ha=False)]})
 
 
-def test_a_remedy_changes_neither_files_nor_the_exit_code(fusion, tmp_path):
+def test_a_remedy_changes_neither_files_nor_the_exit_code(tmp_path):
     files = {path: path.read_text() for path in tmp_path.glob("*.yaml")}
-    done = fusion(*RUN, "--remedies", "--report", "out")
+    done = fusion_alone(*RUN, "--remedies", "--report", "out")
     assert done.code == 1
     assert "\n  passes with HA (tested: " in done.out
     assert f"\n      {LINE}\n" in done.out
@@ -31,14 +32,14 @@ def test_a_remedy_changes_neither_files_nor_the_exit_code(fusion, tmp_path):
     assert files == {path: path.read_text() for path in files}
 
 
-def test_a_change_that_helps_much_has_its_lines(fusion, tmp_path):
+def test_a_change_that_helps_much_has_its_lines(tmp_path):
     written(tmp_path, {"vms": [vm("db", "h1", ha=False)]}, "4s")
-    out = fusion(*RUN, "--remedies").out
+    out = fusion_alone(*RUN, "--remedies").out
     assert LINE in out.partition("helps, but still fails with HA: ")[2]
 
 
-def test_json_has_the_trials(fusion):
-    [trial] = json.loads(fusion(*RUN, "--remedies", "--json").out)["remedies"]
+def test_json_has_the_trials():
+    [trial] = json.loads(fusion_alone(*RUN, "--remedies", "--json").out)["remedies"]
     assert (trial["lines"], trial["outcome"], trial["runs"]) == ([LINE], "passed", 1)
 
 

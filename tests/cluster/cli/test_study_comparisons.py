@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.commands.cli_output import Fusion
+from tests.support.commands.cli_output import Fusion, fusion_alone
 
 #: Two equal clusters with a line for each VM, as ``fusion import`` writes them.
 GROWN = """
@@ -22,6 +22,12 @@ vms:
     for cluster in "ab"
     for place in range(4)
 )
+
+
+@pytest.fixture
+def fusion() -> Fusion:
+    """Give the command line where a study can fork its workers."""
+    return fusion_alone
 
 
 @pytest.fixture

@@ -42,8 +42,8 @@ def faults_of(world: SimulatedWorld) -> FaultRequests:
 
 @pytest.fixture
 def doubled(tmp_path) -> Iterator[SimulatedWorld]:
-    """Return the same with standbys and a second site, so that every kind has a target."""
-    halle(tmp_path)
+    """Return a smaller one with standbys and a second site, so that every kind has a target."""
+    halle(tmp_path, racks=1, hosts=3, vms=2)
     more = {"vrm": {"standby": True}, "second_site": {"name": "other"}}
     datacenter = load(str(tmp_path / "halle.yaml"), replaced=more)
     arrays = tuple(replace(array, standby=True) for array in datacenter.arrays)

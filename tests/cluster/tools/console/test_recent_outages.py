@@ -17,14 +17,22 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.health.recent_outages import RECENT_S
 from tests.released.interfaces import fusion
 from tests.support.experiments.one_fault import datacenter_for
+from tests.support.plugins.seeded_tests import at_night
 
 FILE = datacenter_for(FaultKind.ARRAY_CRASH)
 
 
 @pytest.fixture
-def dc(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Datacenter]:
+def file() -> dict[str, Any]:
+    return FILE
+
+
+@pytest.fixture
+def dc(
+    file: dict[str, Any], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> Iterator[Datacenter]:
     monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
-    with Datacenter.simulate(FILE, seed=1) as datacenter:
+    with Datacenter.simulate(file, seed=1) as datacenter:
         datacenter.run(5)
         yield datacenter
 
@@ -70,6 +78,9 @@ def test_status_has_a_line_below_its_verdict(dc: Datacenter, tmp_path: Path) -> 
     assert re.search(rf"^health: ok · All is well\n{line}$", text, re.MULTILINE), text
 
 
+@pytest.mark.parametrize(
+    "file", [FILE | {"clients": []}, *at_night(FILE)], ids=["without clients", "with clients"]
+)
 def test_an_outage_counts_from_its_end_until_it_expires(dc: Datacenter, tmp_path: Path) -> None:
     with dc.fault("array_crash", "san-1"):
         dc.run(6)

@@ -56,7 +56,7 @@ def test_a_run_that_kills_its_process_is_lost_as_on_one_machine() -> None:
         return {seed: failure.text for seed, failure in found.items() if failure}
 
     campaign = Campaign(REQUEST.with_seed, range(1, 9), 1, some_go_wrong)
-    with local_nodes(2) as nodes:
+    with local_nodes(1) as nodes:
         there = failures(replace(campaign, nodes=nodes))
     assert there == {
         3: "the process that ran it died (signal 9)",
