@@ -24,6 +24,7 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.commands.cli_output import Fusion
 from tests.support.launches.live_launch import becomes, eventually, ports_of
+from tests.support.monitoring.forked_replays import replayed
 from tests.support.monitoring.observe_command import (
     Observing,
     observing,
@@ -283,8 +284,8 @@ def test_the_report_of_an_experiment_is_repeated_without_its_files(
     report = fusion("chaos", "run", str(tmp_path / "crash.yaml"), "--report", str(out), "--json")
     for file in files:
         file.unlink()
-    with observing(tmp_path / "home", str(out)) as command:
-        told = command.document
+    with replayed(tmp_path, "out") as replay:
+        told = replay.document
         server = PrometheusServer(told["prometheus_url"])
         silent = 'ALERTS{alertname="FusionProcessDown"}'
         found = server.query_range(silent, told["from_ms"], told["to_ms"], 5000)

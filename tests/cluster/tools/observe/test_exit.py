@@ -16,7 +16,8 @@ from cluster.tools.observe.scrapes import Scraper
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.experiments.lab_experiments import LAB, fault, write_experiment
-from tests.support.monitoring.observe_command import observing, programs_in
+from tests.support.monitoring.forked_replays import replayed
+from tests.support.monitoring.observe_command import programs_in
 
 pytestmark = pytest.mark.skipif(shutil.which("prometheus") is None, reason="needs Prometheus")
 
@@ -52,7 +53,7 @@ def test_it_says_when_alerts_first_fired_and_leaves_no_process(fusion, run):
 
 
 def test_it_works_beside_a_command_that_shows_the_run(fusion, run):
-    with observing(run.parent / "home", "run") as other:
+    with replayed(run.parent, "run") as other:
         shown = other.document["replay"]
         said = fusion("observe", "run", "--exit", "--json")
     assert (said.code, said.document["url"]) == (0, None)
