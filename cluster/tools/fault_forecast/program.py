@@ -12,7 +12,8 @@ import pickle
 import sys
 
 
-def main() -> None:
+def answer(question: bytes) -> str:
+    """Return the JSON document for the pickled ``question``."""
     gc.disable()  # searching the modules for garbage would take half as long as importing them
     from cluster.tools.fault_forecast.document import document_of
     from cluster.tools.fault_forecast.forecast import forecast
@@ -21,13 +22,14 @@ def main() -> None:
 
     gc.freeze()
     gc.enable()
-    running, reading, active, fault = pickle.load(sys.stdin.buffer)
+    running, reading, active, fault = pickle.loads(question)
     try:
         document = document_of(forecast(present_with(running, reading, active), fault))
     except FusionError as error:
         document = {"error": str(error)}
-    sys.stdout.write(f"\n{json.dumps(document)}\n")  # policies of users may have printed
+    return json.dumps(document)
 
 
 if __name__ == "__main__":
-    main()
+    # Policies of users may have printed.
+    sys.stdout.write(f"\n{answer(sys.stdin.buffer.read())}\n")

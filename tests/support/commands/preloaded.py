@@ -24,6 +24,7 @@ PACKAGES = (
     "cluster.cli.study",
     "cluster.cli.terminal",
     "cluster.files.datacenter",
+    "cluster.tools.fault_forecast",
     "cluster.tools.observe",
     "cluster.tools.remedies",
     "cluster.tools.survey",

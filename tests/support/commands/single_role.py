@@ -13,6 +13,9 @@ from functools import cache
 from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
 
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from tests.support.plugins.demo_timers import set_default_platform
+
 PATIENCE_S = 120.0
 PRELOADED = "tests.support.commands.preloaded"
 _EXIT_S = 5.0
@@ -28,9 +31,14 @@ def _copies():
 
 def begin_alone(work: Callable[..., object], *arguments: object) -> BaseProcess:
     """Start ``work``, a function at the top level of a module, in such a process."""
-    process = _copies().Process(target=work, args=arguments)
+    process = _copies().Process(target=_begin, args=(DatacenterFile.platform, work, *arguments))
     process.start()
     return process
+
+
+def _begin(platform: str, work: Callable[..., object], *arguments: object) -> None:
+    set_default_platform(platform)  # the server has that of the test that started it
+    work(*arguments)
 
 
 def alone(work: Callable[..., object], *arguments: object, patience_s: float = PATIENCE_S) -> None:

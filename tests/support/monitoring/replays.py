@@ -3,18 +3,25 @@
 from __future__ import annotations
 
 import json
+import os
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from itertools import takewhile
+from multiprocessing import Pipe
+from multiprocessing.connection import Connection
 from pathlib import Path
 
+from cluster.cli.main import run
 from cluster.files.datacenter import load
 from cluster.simulated.runs import provenance
 from cluster.simulated.runs.changes import AddedFault
 from cluster.simulated.runs.record import record
 from cluster.simulated.runs.run import RunRequest
+from tests.support.commands.single_role import PATIENCE_S, begin_alone
 from tests.support.monitoring.grafana_queries import OpenDashboard
-from tests.support.monitoring.observe_command import observing, path_with_grafana
+from tests.support.monitoring.observe_command import path_with_grafana
 from tests.support.monitoring.prometheus_api import PrometheusApi
 
 
@@ -57,5 +64,21 @@ def recorded(folder, content, for_s, *faults, orders=(), **options):
 def replayed(folder: Path, record: str) -> Iterator[Replay]:
     """Show the run in the subfolder ``record`` during the block."""
     home = folder / "home"
-    with observing(home, str(folder / record), PATH=path_with_grafana(folder)) as command:
-        yield Replay(home, command.document)
+    environment = os.environ | {"FUSION_HOME": str(home), "PATH": path_with_grafana(folder)}
+    ours, theirs = Pipe(duplex=False)
+    with theirs:
+        command = begin_alone(_observe, folder / record, environment, theirs)
+    with ours, open(ours.fileno(), encoding="utf-8", closefd=False) as output:
+        try:
+            document = "".join(takewhile(lambda line: line != "}\n", output)) + "}"
+            yield Replay(home, json.loads(document))
+        finally:
+            command.terminate()
+            command.join(PATIENCE_S)
+
+
+def _observe(record: Path, environment: dict[str, str], output: Connection) -> None:
+    os.environ.clear()
+    os.environ.update(environment)
+    os.dup2(output.fileno(), sys.stdout.fileno())
+    sys.exit(run(["observe", str(record), "--json"]))

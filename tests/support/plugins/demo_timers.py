@@ -19,7 +19,7 @@ _SITE = str(Path(__file__).with_name("demo_timers_site"))
 _REAL = ("manual", "released", "systems", "simulated/generated")
 
 
-def _set_default(platform):
+def set_default_platform(platform):
     DatacenterFile.platform = platform
     own = [_SITE] if platform == NO_PLATFORM else []
     others = [it for it in os.environ.pop("PYTHONPATH", "").split(os.pathsep) if it and it != _SITE]
@@ -29,7 +29,7 @@ def _set_default(platform):
 
 
 def pytest_sessionstart():
-    _set_default(NO_PLATFORM)
+    set_default_platform(NO_PLATFORM)
 
 
 @pytest.hookimpl(wrapper=True)
@@ -38,5 +38,5 @@ def pytest_runtest_protocol(item):
     tests = Path(__file__).parents[2]
     is_in_real_folder = any(item.path.is_relative_to(tests / folder) for folder in _REAL)
     is_real = is_in_real_folder or item.get_closest_marker("real_defaults")
-    _set_default(DEFAULT_PLATFORM if is_real else NO_PLATFORM)
+    set_default_platform(DEFAULT_PLATFORM if is_real else NO_PLATFORM)
     return (yield)

@@ -24,13 +24,13 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.commands.cli_output import Fusion
 from tests.support.launches.live_launch import becomes, eventually, ports_of
-from tests.support.monitoring.forked_replays import replayed
 from tests.support.monitoring.observe_command import (
     Observing,
     observing,
     path_with_grafana,
     programs_in,
 )
+from tests.support.monitoring.replays import replayed
 from tests.support.worlds.small_worlds import small_request
 
 needs_prometheus = pytest.mark.skipif(shutil.which("prometheus") is None, reason="needs Prometheus")

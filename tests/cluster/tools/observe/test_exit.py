@@ -16,8 +16,8 @@ from cluster.tools.observe.scrapes import Scraper
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.experiments.lab_experiments import LAB, fault, write_experiment
-from tests.support.monitoring.forked_replays import replayed
 from tests.support.monitoring.observe_command import programs_in
+from tests.support.monitoring.replays import replayed
 
 pytestmark = pytest.mark.skipif(shutil.which("prometheus") is None, reason="needs Prometheus")
 

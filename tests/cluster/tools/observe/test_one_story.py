@@ -11,9 +11,8 @@ from cluster.telemetry.metrics.discovery import SCRAPE_S
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.availability.cold_starts import HOSTS, estate, vm, write_experiment
-from tests.support.monitoring.forked_replays import replayed
 from tests.support.monitoring.outage_stories import OVER_S, STORIES, within
-from tests.support.monitoring.replays import recorded
+from tests.support.monitoring.replays import recorded, replayed
 from tests.support.plugins.seeded_tests import rest_at_night
 
 pytestmark = pytest.mark.skipif(shutil.which("prometheus") is None, reason="needs Prometheus")

@@ -11,8 +11,7 @@ from cluster.telemetry.metrics.discovery import SCRAPE_S
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.availability.cold_starts import HOSTS, estate, vm
-from tests.support.monitoring.forked_replays import replayed
-from tests.support.monitoring.replays import recorded
+from tests.support.monitoring.replays import recorded, replayed
 
 pytestmark = pytest.mark.skipif(shutil.which("prometheus") is None, reason="needs Prometheus")
 

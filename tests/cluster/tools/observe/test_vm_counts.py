@@ -16,8 +16,8 @@ from fusion.errors import FusionError, InvalidInput
 from fusion.vms.states import VmHealth
 from tests.support.generated.generator import generate
 from tests.support.generated.library_run import simulate
-from tests.support.monitoring.forked_replays import replayed
 from tests.support.monitoring.page_values import needs_node, page_values
+from tests.support.monitoring.replays import replayed
 
 pytestmark = [
     needs_node,
