@@ -116,6 +116,7 @@ class PortRates:
         known = values[_BASE_S, rows] > 0.0
         rates = (values[:COLUMNS, rows] - values[_BASE, rows]) / elapsed_s * known
         values[_RATES, rows] = rates
-        values[_PEAKS, rows] = np.maximum(values[_PEAKS, rows], rates[:2])
+        peaks, present = values[_PEAKS, rows], rates[:2]
+        values[_PEAKS, rows] = np.maximum(peaks, present)
         values[_BASE_S, rows] = values[_LAST_S, rows]
         values[_BASE, rows] = values[:COLUMNS, rows]

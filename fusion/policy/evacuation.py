@@ -152,7 +152,8 @@ def _tightness(request: PlacementRequest, hosts: HostsSnapshot) -> Floats:
         hosts.memory_free_bytes, request.memory_bytes, dtype=np.float64
     )
     promised_mhz = hosts.cpu_committed_mhz + request.cpu_mhz
-    return left_bytes + np.where(promised_mhz > hosts.cpu_mhz, _LAST_BYTES, 0.0)
+    lacks_cpu = promised_mhz > hosts.cpu_mhz
+    return left_bytes + np.where(lacks_cpu, _LAST_BYTES, 0.0)
 
 
 BEST_FIT: PlacementPolicy = FilterAndWeigh(_tightness)

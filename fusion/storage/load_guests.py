@@ -204,7 +204,8 @@ class GuestDisks:
         self.served_bytes_s[slots] = served * size
         reads = np.where(booting, self.boots_reads[slots], self.works_reads[slots])
         both = np.column_stack((served, served * size))
-        self.rates[slots] = np.column_stack((both * reads[:, None], both * (1 - reads)[:, None]))
+        read, written = both * reads[:, None], both * (1 - reads)[:, None]
+        self.rates[slots] = np.column_stack((read, written))
 
     def serve_nothing(self, slots: Ints) -> None:
         self.served[slots] = self.served_bytes_s[slots] = 0.0

@@ -160,7 +160,9 @@ class Drafts:
             needs = replace(needs, vm=estate.vm_names[vm], rules=self._ruled[vm])
         if self._compatible is None or estate.clusters[int(estate.vm_cluster[vm])].cpu_baseline:
             return needs
-        allowed = self._compatible[estate.host_kind[self._where[vm]]][estate.host_kind]
+        host = int(self._where[vm])
+        kind = int(estate.host_kind[host])
+        allowed = self._compatible[kind][estate.host_kind]
         return replace(needs, allowed=allowed if needs.allowed is None else allowed & needs.allowed)
 
     @cached_property

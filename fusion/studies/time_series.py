@@ -83,5 +83,7 @@ def _heat_map(steps: Steps, edges: Floats) -> tuple[NDArray[np.uint8], int]:
     on = np.isfinite(rows)
     used = np.add.reduceat(np.where(on, rows, 0.0), starts)
     count = np.add.reduceat(on.astype(np.int64), starts)
-    percents = np.minimum(np.rint(100 * used / np.maximum(count, 1)), 100)
+    count_or_one = np.maximum(count, 1)
+    means = 100 * used / count_or_one
+    percents = np.rint(means).clip(max=100)
     return np.where(count > 0, percents, OFF).astype(np.uint8), per_row

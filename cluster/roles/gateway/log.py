@@ -13,11 +13,17 @@ import numpy as np
 
 from cluster.roles.gateway.turns import ClientTurns
 from cluster.runtime.stores import Stores, opening
-from fusion.arrays import Ints, grown
+from fusion.arrays import Bools, Ints, grown
 from fusion.errors import FusionError
 from fusion.spec import ClientSpec
 from fusion.vms.guest.acknowledged_ranges import AcknowledgedRanges
-from fusion.vms.guest.client_log import ATTEMPT, Attempts, ByClient, RequestOutcome, Restore
+from fusion.vms.guest.client_log import (
+    ATTEMPT,
+    Attempts,
+    ByClient,
+    Restore,
+    answered_of,
+)
 from fusion.vms.guest.client_sums import ClientSums
 
 NAME = "gateway"
@@ -192,13 +198,14 @@ class ClientLog:
             fresh = self._fresh[position - self._packed :]
             return [row for row in fresh if row[-1]] if durable else fresh
         attempts = self.attempts_since(position)
-        rows: list[Row] = (attempts[attempts["durable"]] if durable else attempts).tolist()
+        is_durable: Bools = attempts["durable"]
+        rows: list[Row] = (attempts[is_durable] if durable else attempts).tolist()
         return rows
 
     def acknowledged(self) -> Ints:
         """Return the highest acknowledged number of each client, 0 if there is none."""
         highest = np.array([each.acknowledged.highest for each in self.sums], dtype=np.int64)
-        answered = self.attempts[self.attempts["outcome"] == RequestOutcome.ANSWERED]
+        answered = answered_of(self.attempts)
         np.maximum.at(highest, answered["client"], answered["number"])
         return highest
 
@@ -251,7 +258,8 @@ class ClientLog:
         fresh = self.attempts_since(self._written).astype(_WRITTEN)
         if len(fresh) == 0:
             return
-        fresh["client"] = self._rows_of[fresh["client"]]
+        clients: Ints = fresh["client"]
+        fresh["client"] = self._rows_of[clients]
         with connection:
             for first in range(0, len(fresh), _AT_ONCE):
                 rows = fresh[first : first + _AT_ONCE].tolist()

@@ -179,7 +179,9 @@ def _ballooned(
     towards equal shares of what each guest can spare.
     """
     most = np.minimum(np.rint(guests.size * MOST_BALLOONED), guests.size - guests.reserved)
-    spare = np.maximum(np.minimum(guests.filled - guests.needed, most.astype(np.int64)), 0)
+    unneeded = guests.filled - guests.needed
+    spare = np.minimum(unneeded, most.astype(np.int64))
+    spare = np.maximum(spare, 0)
     spare = np.where(guests.works, spare, places.ballooned)
     ballooned = np.where(active[guests.host], np.minimum(places.ballooned, spare), 0)
     there = _totals(guests, ballooned, frames)

@@ -55,7 +55,8 @@ class PageBatch:
         """Return the rest of the batch after its first ``pages``."""
         end = np.cumsum(self.pages)
         rows = slice(int(np.searchsorted(end, pages, side="right")), None)
-        left = np.minimum(self.pages[rows], end[rows] - pages)
+        whole, beyond = self.pages[rows], end[rows] - pages
+        left = np.minimum(whole, beyond)
         return PageBatch(self.group[rows], self.version[rows], left, self.content[rows])
 
 

@@ -54,7 +54,8 @@ def node_limits(host: Ints, capacity_mhz: Floats, vcpus: Floats, wanted: Wanted)
     # On its other nodes, a VM gets what the VMs there leave.
     left = of_node - sums(at, granted, len(of_node))
     held = np.isfinite(level[at])
-    most_there = np.where(held, np.maximum(granted, level[at] * weight), granted + left[at])
+    fair, with_rest = level[at] * weight, granted + left[at]
+    most_there = np.where(held, np.maximum(granted, fair), with_rest)
     total = sums(row, most_there, len(host))
     anywhere = sums(row, held.astype(np.float64), len(host)) > 0
     limits[anywhere] = total[anywhere]

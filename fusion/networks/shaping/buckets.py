@@ -155,12 +155,12 @@ class TokenBuckets:
 
     def _levels(self, rows: Ints | slice, now_s: float | Floats) -> tuple[Floats, Floats]:
         """Return tokens and queued bits at ``now_s``."""
-        passed_s = np.maximum(now_s - self._at_s[rows], 0.0)
+        since_s = now_s - self._at_s[rows]
+        passed_s = np.maximum(since_s, 0.0)
         gained = (self._average_bps[rows] - self._bulk_bps[rows]) * passed_s
-        return (
-            np.minimum(self._tokens[rows] + gained, self._burst_bits[rows]),
-            np.maximum(self._queued_bits[rows] - self._peak_bps[rows] * passed_s, 0.0),
-        )
+        tokens, burst_bits = self._tokens[rows] + gained, self._burst_bits[rows]
+        queued_bits = self._queued_bits[rows] - self._peak_bps[rows] * passed_s
+        return np.minimum(tokens, burst_bits), np.maximum(queued_bits, 0.0)
 
 
 def _turns(row: Ints) -> Iterator[Ints]:

@@ -100,7 +100,8 @@ def _levels(left: Floats, route: Ints, pull: Floats, own_level: Floats) -> tuple
         final = lowest.take(done)
         level[row.take(done)] = final
         used = np.bincount(route.take(done, 1).ravel(), (pull.take(done, 1) * final).ravel(), links)
-        left[:-1] = np.maximum(left[:-1] - used[:-1], 0.0)
+        unused = left[:-1] - used[:-1]
+        left[:-1] = np.maximum(unused, 0.0)
         row, own_level = row.take(rest), own_level.take(rest)
         route, pull = route.take(rest, 1), pull.take(rest, 1)
     return level, full_at.take(every_route).min(0, initial=math.inf)

@@ -96,7 +96,8 @@ def packets_per_s(
     ``against`` is the traffic of the weaker direction relative to the stronger one, from 0 to 1,
     where the same core serves both directions of a queue.
     """
-    together = np.maximum(np.divide(buffer_bytes, packet_bytes), 1.0)
+    fitting = np.divide(buffer_bytes, packet_bytes)
+    together = np.maximum(fitting, 1.0)
     taken_ns: Floats = np.asarray(
         work.buffers * (speed.hand_over_ns / together + speed.packet_ns)
         + work.packets * (speed.hand_over_ns + speed.packet_ns)

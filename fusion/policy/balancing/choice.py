@@ -52,6 +52,7 @@ class Choice:
     def _hosts(self) -> HostLoads:
         draft, hosts = self._draft, self._draft.state.hosts
         held = draft.held
+        variance = np.maximum(held[VARIANCE], 0.0)
         return HostLoads(
             cluster=draft.state.name,
             names=hosts.names,
@@ -59,7 +60,7 @@ class Choice:
             cpu_mhz=draft.capacity[DEMAND],
             memory_bytes=hosts.memory_bytes,
             demand_mhz=held[DEMAND].copy(),
-            deviation_mhz=np.sqrt(np.maximum(held[VARIANCE], 0.0)),
+            deviation_mhz=np.sqrt(variance),
             committed_bytes=held[MEMORY].copy(),
             committed_mhz=sums(draft.host, draft.state.vms.most_mhz, len(draft.open)),
             reserved_mhz=held[RESERVATION].copy(),

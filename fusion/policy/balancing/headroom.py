@@ -33,7 +33,8 @@ def unserved(demand: Floats, capacity: Floats, variance: Floats | float = 0.0) -
 
     ``variance`` of the demand makes larger surges likely.
     """
-    surge = np.sqrt((SURGE * capacity) ** 2 + np.maximum(variance, 0.0))
+    squared = (SURGE * capacity) ** 2 + np.maximum(variance, 0.0)
+    surge = np.sqrt(squared)
     room = capacity - demand
     found: Floats = surge * exp(-np.maximum(room, 0.0) / surge)
     shortfall = np.maximum(-room, 0.0)

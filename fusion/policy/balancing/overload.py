@@ -50,7 +50,9 @@ class MedianAbsoluteDeviation:
     def limits(self, hosts: HostLoads) -> Floats:
         if len(hosts.history) < LEAST_SAMPLES:
             return Threshold().limits(hosts)
-        deviation = np.median(np.abs(hosts.history - np.median(hosts.history, axis=0)), axis=0)
+        middle = np.median(hosts.history, axis=0)
+        distances = abs(hosts.history - middle)
+        deviation = np.median(distances, axis=0)
         limits: Floats = np.maximum(1 - self.safety * deviation, _LEAST)
         return limits
 

@@ -48,7 +48,9 @@ class HostSets:
         numbers = least + np.array(list(product(*(range(each + 1) for each in count))), np.int64)
         shares = self._shares(numbers, room[first])
         order = np.argsort(-shares, kind="stable")
-        self._numbers = numbers[order[shares[order] >= 1]]
+        suffices = shares[order] >= 1
+        order = order[suffices]
+        self._numbers = numbers[order]
         self._size: Ints = self._numbers.sum(axis=1)
 
     def of_size(self, size: int, most: int) -> Sequence[Ints]:
@@ -94,5 +96,6 @@ class HostSets:
                 row = self._required[place]
             order.append(row)
             waiting[row] = False
-            lacking = np.maximum(lacking - share[row], 0.0)
+            remaining = lacking - share[row]
+            lacking = np.maximum(remaining, 0.0)
         return np.array(order, dtype=np.int64)

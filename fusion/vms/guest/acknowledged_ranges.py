@@ -15,7 +15,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from fusion.arrays import Ints, places
-from fusion.vms.guest.client_log import ATTEMPT, Attempts, RequestOutcome
+from fusion.vms.guest.client_log import ATTEMPT, Attempts, RequestOutcome, answered_of
 
 #: Ranges that are kept apart. Beyond that, the shortest ones are joined, so that their instants
 #: and epochs become less precise.
@@ -64,7 +64,7 @@ class AcknowledgedRanges:
     def extended(self, attempts: Attempts) -> AcknowledgedRanges:
         """Return these ranges with the answered ones of later ``attempts``."""
         ranges = list(self.ranges)
-        answered = attempts[attempts["outcome"] == RequestOutcome.ANSWERED]
+        answered = answered_of(attempts)
         for new in self._ranges_of(self._without_repetitions(answered)):
             last = ranges[-1] if ranges else None
             if (

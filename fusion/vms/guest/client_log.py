@@ -140,7 +140,7 @@ def gaps(attempts: Attempts, session: int, now_s: float) -> Gaps:
     bounds = np.flatnonzero(np.diff(attempts["session"])) + 1
     lasts = False
     for number, part in enumerate(np.split(attempts, bounds) if len(attempts) else ()):
-        answered_s = part["ended_s"][part["outcome"] == RequestOutcome.ANSWERED]
+        answered_s = answered_of(part)["ended_s"]
         lasts = bool(part["session"][-1] == session)
         begins = number > 0 or part["outcome"][0] != RequestOutcome.ANSWERED
         began_s = part["sent_s"][: 1 if begins else 0]
@@ -151,9 +151,14 @@ def gaps(attempts: Attempts, session: int, now_s: float) -> Gaps:
     return Gaps(starts_s, np.concatenate(to_s), lasts and len(starts_s) > 0)
 
 
+def answered_of(attempts: Attempts) -> Attempts:
+    is_answered: Bools = attempts["outcome"] == RequestOutcome.ANSWERED
+    return attempts[is_answered]
+
+
 def latency_percentiles_s(attempts: Attempts, percents: Sequence[float]) -> list[float]:
     """Return the latency of answered requests at each of ``percents``; 0 if none was answered."""
-    answered = attempts[attempts["outcome"] == RequestOutcome.ANSWERED]
+    answered = answered_of(attempts)
     if len(answered) == 0:
         return [0.0] * len(percents)
     return percentiles(answered["ended_s"] - answered["sent_s"], percents)
@@ -193,7 +198,7 @@ def lost(
         more = skipped or {}
         return len(entries) + sum(more[it] for it in np.intersect1d(entries, list(more)).tolist())
 
-    answered = attempts[attempts["outcome"] == RequestOutcome.ANSWERED]
+    answered = answered_of(attempts)
     numbers, row = np.unique(answered["number"], return_index=True)
     gone = missing(numbers, first, last)
     undone = np.isin(gone, numbers[_undone(answered[row], restores)])

@@ -16,7 +16,15 @@ from fusion.base.repeatable import log10
 from fusion.errors import FusionError
 from fusion.vms.guest import client_log
 from fusion.vms.guest.acknowledged_ranges import AcknowledgedRange, AcknowledgedRanges
-from fusion.vms.guest.client_log import ATTEMPT, Attempts, Gaps, Lost, RequestOutcome, Restore
+from fusion.vms.guest.client_log import (
+    ATTEMPT,
+    Attempts,
+    Gaps,
+    Lost,
+    RequestOutcome,
+    Restore,
+    answered_of,
+)
 
 #: Long gaps of a client that are kept from summed requests, the latest ones.
 MOST_GAPS = 1000
@@ -54,7 +62,7 @@ class RequestSums:
         long_gaps = (*self.long_gaps, *zip(long.from_s.tolist(), long.to_s.tolist(), strict=True))
         dropped = long_gaps[:-MOST_GAPS]
         latencies_s, counts = self._with(_rounded(_latencies_s(later)))
-        answers_s = later["ended_s"][later["outcome"] == RequestOutcome.ANSWERED]
+        answers_s = answered_of(later)["ended_s"]
         return RequestSums(
             requests=self.requests + len(later),
             latencies_s=latencies_s,
@@ -209,7 +217,7 @@ class ClientSums:
 
 
 def _latencies_s(attempts: Attempts) -> Floats:
-    answered = attempts[attempts["outcome"] == RequestOutcome.ANSWERED]
+    answered = answered_of(attempts)
     latencies_s: Floats = answered["ended_s"] - answered["sent_s"]
     return latencies_s
 

@@ -86,7 +86,7 @@ class Hosts:
             full, empty = rows[loads.argmax()], rows[loads.argmin()]
             if np.abs(loads - loads.mean()).max() <= tolerance:
                 return
-            gap_mhz = np.subtract(*self._now.cpu_expected_mhz[[full, empty]])
+            gap_mhz = self._now.cpu_expected_mhz[full] - self._now.cpu_expected_mhz[empty]
             movable = [
                 vm
                 for vm in self._arrivals[self._now.names[full]]

@@ -111,7 +111,8 @@ class Cluster:
         self.demand_mhz_s += self._demand_mhz * lasting_s
         self.granted_mhz_s += self._granted_mhz * lasting_s
         moving = self._moves[:, 0]
-        lost_mhz = np.maximum(self._demand_mhz[moving] - self._granted_mhz[moving], 0.0)
+        unmet_mhz = self._demand_mhz[moving] - self._granted_mhz[moving]
+        lost_mhz = np.maximum(unmet_mhz, 0.0)
         self.degraded_mhz_s[moving] += lost_mhz * lasting_s
         self._demand_mhz = loads * self._vms.full_mhz
         self._demand_mhz *= self.host != NO_HOST
