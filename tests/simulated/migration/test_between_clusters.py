@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import re
 from dataclasses import replace
 from typing import Any
+from urllib.request import urlopen
 
 import pytest
 
@@ -187,3 +189,17 @@ def test_replicated_disks_move_and_get_their_copy_in_the_new_cluster():
         dc.fault("host_crash", "b1")
         dc.run("60s")
         assert place(dc) == ("new", "b2", "running")
+
+
+def test_plans_and_metrics_work_while_a_vm_changes_its_cluster():
+    settings = {"drs": True, "power_management": True, "migration": {"overhead": "10m"}}
+    with Datacenter.simulate(estate(settings, settings)) as dc:
+        dc.vms["web-1"].migrate("b1", wait=False)
+        dc.run("2s")
+        for cluster in ("old", "new"):
+            dc.drs.run(cluster)
+            assert not [it for it in dc.drs.history(cluster) if it.vm == "web-1"]
+            assert len(dc.hosts.roll_maintenance(cluster=cluster, dry_run=True).hosts) == 2
+        with urlopen(dc.serve_metrics().url) as page:
+            assert re.search(rb'tolerates_host_loss\{.*cluster="old".*\} 1', page.read())
+        assert place(dc)[:2] == ("old", "a1")

@@ -56,7 +56,7 @@ class FailureMargins:
         """Return the hosts as HA sees them, and the restarts after the loss of each, by its row.
 
         ``restart_of`` returns None for a VM that does not count. A VM with a standby needs no
-        restart, and one that migrates counts as moved.
+        restart, and one that migrates within the cluster counts as moved.
         """
         inventory = self.core.inventory
         members = inventory.hosts_of(cluster)
@@ -66,7 +66,8 @@ class FailureMargins:
         for host in members:
             for vm in inventory.vms_on(host):
                 row = host.row
-                if migration := self.core.migrations.active(vm):
+                migration = self.core.migrations.active(vm)
+                if migration and migration.local_destination:
                     request = self.placer.request_of(vm.spec)
                     hosts.commit(row, replace(request, rules=()), times=-1)
                     row = migration.target.row

@@ -66,6 +66,12 @@ class Migration(VmRecord):
         assert self.destination is not None
         return self.destination
 
+    @property
+    def local_destination(self) -> Host | None:
+        """Destination within the VM's cluster. In plans, a VM that leaves it counts where it is."""
+        host = self.destination
+        return host if host is not None and host.spec.cluster == self.vm.spec.cluster else None
+
 
 class MigrationLog(History[Migration, str]):
     """All migrations; ``totals`` counts them by state."""

@@ -161,7 +161,7 @@ class RollPlanner:
             replace(request, allowed=allowed, wanted=wanted),
             guest._replace(disk_bytes=0) if vm.disk_copies else guest,
             float(self.core.inventory.usage.vms.cpu_demand_mhz[vm.number]),
-            host=name_of(migration.destination if migration else vm.host),
+            host=name_of((migration.local_destination if migration else None) or vm.host),
             standby=name_of(vm.pair.standby) if vm.pair else "",
         )
 
