@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Set
 from itertools import permutations
 
+from cluster.roles.gateway.services.measurement import READ_LIMIT_SHARE
 from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
 from fusion.chaos.faults.schedule import Fault
@@ -93,9 +94,29 @@ def _held_output(truth: Truth) -> list[Period]:
 
 
 def without_gateway(truth: Truth) -> list[Period]:
-    """Return when clients may not ask. A gateway that returns also needs the VRM for that."""
-    absences = truth.faults(_OF_GATEWAY)
-    return [it for it in within(disturbed(truth, BLINDING), ALWAYS) if within(absences, it)]
+    """Return when clients may not ask, or a crash may lose results that were not yet stored.
+
+    A restarted gateway also needs the VRM, and asks it again within two heartbeat intervals.
+    """
+    absences, heartbeat_s = truth.faults(_OF_GATEWAY), truth.world.datacenter.heartbeat_interval_s
+    periods = [it for it in within(disturbed(truth, BLINDING), ALWAYS) if within(absences, it)]
+    crashes = truth.faults({FaultKind.GATEWAY_CRASH})
+    starts = [(to_s, to_s + heartbeat_s) for _, to_s in crashes]
+    waits = [it for it in truth.faults(BLINDING - _OF_GATEWAY) if within(starts, it)]
+    periods += widened(waits, 0.0, 2 * heartbeat_s + retry_s(truth))
+    return periods + widened(crashes, heartbeat_s, 0.0)
+
+
+def _unread_senders(truth: Truth) -> list[Period]:
+    """Return when a gateway that then fails may not have read the requests between VMs.
+
+    It reads them once in a heartbeat interval, and measures all services only after that.
+    """
+    datacenter = truth.world.datacenter
+    if not any(group.over for service in datacenter.services for group in service.groups):
+        return []
+    unread_s = (1 + READ_LIMIT_SHARE) * datacenter.heartbeat_interval_s
+    return widened(truth.faults(_OF_GATEWAY), unread_s, 0.0)
 
 
 class ServiceBounds:
@@ -148,7 +169,7 @@ class ServiceBounds:
     def possibly_unmeasured(self) -> list[Period]:
         """Return the time before the first answer, without a gateway, or with a doubtful quorum."""
         before_first_answer = within(self.possible_outages(), ALWAYS)[:1]
-        periods = before_first_answer + without_gateway(self._truth)
+        periods = before_first_answer + without_gateway(self._truth) + _unread_senders(self._truth)
         if any(it.kind is GroupKind.MAJORITY for it in self.groups):
             periods += self._truth.faults(_IMPAIRING, lambda it: "service" in it.parameters.planes)
         return periods

@@ -10,6 +10,7 @@ from cluster import Datacenter
 from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import ENDED
 from cluster.simulated.invariants.storage.pools import unserved_vms
+from fusion import spec
 from fusion.settings.services import groups_of
 from fusion.storage.pool_spec import Condition
 from fusion.vms.states import vm_id
@@ -142,6 +143,15 @@ def _lacks_controller(alarm: Row, truth: Truth) -> bool:
     return bool(pool) and any(vm not in truth.now.working for _, vm in pool.controllers)
 
 
+def overloads_site_link(datacenter: spec.Datacenter) -> bool:
+    """Return whether the file's replicated VMs write more than copies can carry."""
+    patterns = [it for group in datacenter.site_groups for it in group.vms]
+    vms = (it.spec for it in datacenter.vms)
+    copied = (vm for vm in vms if any(fnmatch.fnmatchcase(vm.name, it) for it in patterns))
+    bytes_s = sum(load.works.written_bytes_s for vm in copied for _, _, load in vm.disk_loads())
+    return 8 * bytes_s > datacenter.second_site.line.copy_bps
+
+
 def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
     name, datacenter = alarm["name"], truth.world.datacenter
     if name in ("vm.start", "vm.unprotected") and lacks_memory(alarm["message"], plan):
@@ -159,7 +169,8 @@ def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
     if name == "vrm.management-down":  # as after the loss of the volumes of all its VMs
         return truth.now.working.isdisjoint(datacenter.manager.vms) and bool(datacenter.manager.vms)
     if name in ("datastore.lost", "site.copy-late"):
-        return any(step.fault == "disk_loss" for step in plan.script)
+        lags = name == "site.copy-late" and overloads_site_link(datacenter)
+        return lags or any(step.fault == "disk_loss" for step in plan.script)
     if name == "vm.copy-failed":
         reshapes = any(
             re.search("volume (attach|migrate)|--linked", step.order) for step in plan.script
