@@ -191,15 +191,51 @@ def test_replicated_disks_move_and_get_their_copy_in_the_new_cluster():
         assert place(dc) == ("new", "b2", "running")
 
 
-def test_plans_and_metrics_work_while_a_vm_changes_its_cluster():
-    settings = {"drs": True, "power_management": True, "migration": {"overhead": "10m"}}
-    with Datacenter.simulate(estate(settings, settings)) as dc:
+SLOW = {"migration": {"overhead": "10m"}}
+
+
+def test_drs_and_metrics_work_while_a_vm_leaves():
+    with Datacenter.simulate(estate(SLOW | {"drs": True})) as dc:
         dc.vms["web-1"].migrate("b1", wait=False)
         dc.run("2s")
-        for cluster in ("old", "new"):
-            dc.drs.run(cluster)
-            assert not [it for it in dc.drs.history(cluster) if it.vm == "web-1"]
-            assert len(dc.hosts.roll_maintenance(cluster=cluster, dry_run=True).hosts) == 2
+        dc.drs.run("old")
+        assert not dc.drs.history("old")
         with urlopen(dc.serve_metrics().url) as page:
             assert re.search(rb'tolerates_host_loss\{.*cluster="old".*\} 1', page.read())
         assert place(dc)[:2] == ("old", "a1")
+
+
+def test_a_rolling_plan_counts_a_vm_in_the_cluster_that_it_joins():
+    with Datacenter.simulate(estate(SLOW)) as dc:
+        dc.vms["web-2"].stop("force")
+        dc.vms["web-1"].migrate("b1", wait=False)
+        dc.run("2s")
+        old, new = (dc.hosts.roll_maintenance(cluster=it, dry_run=True) for it in ("old", "new"))
+        assert (old.passed, old.migrations, new.passed) == (True, 0, True)
+        assert new.migrations > 0
+
+
+def test_power_management_keeps_the_host_on_which_a_vm_arrives():
+    power = {"power_management": {"automation": "automatic", "aggressiveness": 9, "least_hosts": 1}}
+    file = estate(SLOW, power | {"drs": {"interval": "15s"}, "ha": False})
+    file["hosts"][1]["count"] = 3
+    with Datacenter.simulate(file) as dc:
+        dc.vms["web-1"].migrate("b3", wait=False)
+        dc.run("5m")
+        chosen = {it.host for it in dc.drs.history("new")}
+        assert chosen
+        assert "b3" not in chosen
+
+
+def test_a_vm_that_arrives_gives_way_to_a_restart():
+    large = {"memory": "10GiB"}
+    file = estate(SLOW, web=large, other=large | {"cluster": "new", "initial_host": "b2"})
+    with Datacenter.simulate(file) as dc:
+        dc.vms["web-1"].migrate("b1", wait=False)
+        dc.run("2s")
+        dc.fault("host_crash", "b2")
+        dc.run("30s")
+        assert (place(dc), place(dc, "web-2")) == (
+            ("old", "a1", "running"),
+            ("new", "b1", "running"),
+        )

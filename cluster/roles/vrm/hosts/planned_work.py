@@ -49,7 +49,7 @@ class PlannedWork:
         """Return the work to end. Evacuations are kept first, then the oldest migrations."""
         clusters = {vm.spec.cluster for vm in vms}
         emptied = [host for host in self.hosts.emptied() if host.spec.cluster in clusters]
-        ours = [each for each in self._cancellable() if each.vm.spec.cluster in clusters]
+        ours = [each for each in self._cancellable() if each.target.spec.cluster in clusters]
         single = [it for it in ours if not (it.evacuates and it.source in emptied)]
         ended: list[_Work] = [*emptied, *single]
         if not ended or (most := self._restarted(vms, ended)) <= self._restarted(vms, ()):

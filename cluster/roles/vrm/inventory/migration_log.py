@@ -68,7 +68,7 @@ class Migration(VmRecord):
 
     @property
     def local_destination(self) -> Host | None:
-        """Destination within the VM's cluster. In plans, a VM that leaves it counts where it is."""
+        """Destination, or None if it isn't chosen yet or is in another cluster."""
         host = self.destination
         return host if host is not None and host.spec.cluster == self.vm.spec.cluster else None
 
@@ -175,6 +175,10 @@ class MigrationLog(History[Migration, str]):
         """
         migration = self.open_for(vm)
         return migration if migration is not None and migration.outcome == UNDER_WAY else None
+
+    def arrivals(self, cluster: str) -> list[Migration]:
+        """Return the migrations under way that bring a VM from another cluster."""
+        return [each for each in self.under_way() if each.vm.joins == cluster]
 
     def waiting(self) -> list[Migration]:
         return [migration for migration in self._open.values() if migration.outcome == WAITING]

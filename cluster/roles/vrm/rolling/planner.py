@@ -118,7 +118,8 @@ class RollPlanner:
     def _forecast_of(self, name: str) -> RollForecast:
         inventory = self.core.inventory
         cluster, hosts = inventory.cluster(name), inventory.hosts_of(name)
-        vms = [vm for host in hosts for vm in inventory.workloads_on(host)]
+        vms = [vm for host in hosts for vm in inventory.workloads_on(host) if not vm.joins]
+        vms += [each.vm for each in self.core.migrations.arrivals(name)]
         tenancy, rows = self.placer.rules.tenancy(without=vms), [host.row for host in hosts]
         return RollForecast(
             cluster,
@@ -152,7 +153,10 @@ class RollPlanner:
     def _resident(self, vm: Vm, rows: Sequence[int]) -> Resident:
         """Return ``vm`` after its present operation, for which the roll would wait."""
         facts, migration = self.migrations.facts(vm), self.core.migrations.active(vm)
-        request = self.placer.request_of(vm.spec)
+        if migration and vm.joins:
+            spec = self.migrations.cluster_changes.spec_on(vm.spec, migration.target)
+            facts = replace(facts, spec=spec, rules=self.placer.rules.rules_of(spec))
+        request = self.placer.request_of(facts.spec)
         allowed = None if request.allowed is None else request.allowed[rows]
         wanted = None if request.wanted is None else request.wanted[rows]
         guest = self.migrations.forecasts.guest(vm)
@@ -161,7 +165,7 @@ class RollPlanner:
             replace(request, allowed=allowed, wanted=wanted),
             guest._replace(disk_bytes=0) if vm.disk_copies else guest,
             float(self.core.inventory.usage.vms.cpu_demand_mhz[vm.number]),
-            host=name_of((migration.local_destination if migration else None) or vm.host),
+            host=name_of(migration.destination if migration else vm.host),
             standby=name_of(vm.pair.standby) if vm.pair else "",
         )
 
