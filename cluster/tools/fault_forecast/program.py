@@ -30,6 +30,10 @@ def answer(question: bytes) -> str:
     return json.dumps(document)
 
 
+def main() -> None:
+    document = answer(sys.stdin.buffer.read())
+    sys.stdout.write(f"\n{document}\n")  # policies of users may have printed
+
+
 if __name__ == "__main__":
-    # Policies of users may have printed.
-    sys.stdout.write(f"\n{answer(sys.stdin.buffer.read())}\n")
+    main()

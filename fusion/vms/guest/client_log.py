@@ -152,6 +152,7 @@ def gaps(attempts: Attempts, session: int, now_s: float) -> Gaps:
 
 
 def answered_of(attempts: Attempts) -> Attempts:
+    """Return the attempts that got a response."""
     is_answered: Bools = attempts["outcome"] == RequestOutcome.ANSWERED
     return attempts[is_answered]
 

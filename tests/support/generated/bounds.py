@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Set
 from itertools import permutations
 
-from cluster.roles.gateway.services.measurement import READ_LIMIT_SHARE
 from fusion.base.packet_loss import KEEPALIVE_S
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
 from fusion.chaos.faults.schedule import Fault
@@ -110,12 +109,12 @@ def without_gateway(truth: Truth) -> list[Period]:
 def _unread_senders(truth: Truth) -> list[Period]:
     """Return when a gateway that then fails may not have read the requests between VMs.
 
-    It reads them once in a heartbeat interval, and measures all services only after that.
+    It reads them once in a heartbeat interval, waits for up to 0.8 of one, and only then measures.
     """
     datacenter = truth.world.datacenter
     if not any(group.over for service in datacenter.services for group in service.groups):
         return []
-    unread_s = (1 + READ_LIMIT_SHARE) * datacenter.heartbeat_interval_s
+    unread_s = 1.8 * datacenter.heartbeat_interval_s
     return widened(truth.faults(_OF_GATEWAY), unread_s, 0.0)
 
 

@@ -70,11 +70,13 @@ def replayed(folder: Path, record: str) -> Iterator[Replay]:
         command = begin_alone(_observe, folder / record, environment, theirs)
     with ours, open(ours.fileno(), encoding="utf-8", closefd=False) as output:
         try:
-            document = "".join(takewhile(lambda line: line != "}\n", output)) + "}"
-            yield Replay(home, json.loads(document))
+            lines = "".join(takewhile(lambda line: line != "}\n", output))
+            assert lines, "the command has printed nothing; see the captured stderr"
+            yield Replay(home, json.loads(lines + "}"))
         finally:
             command.terminate()
             command.join(PATIENCE_S)
+            command.kill()
 
 
 def _observe(record: Path, environment: dict[str, str], output: Connection) -> None:
