@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING
 
 from cluster.api.errors import SimulationFailed
+from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.simulated.invariants.settling import settling_s
 from fusion.chaos.faults.kinds import PartyRole
 from fusion.errors import FusionError
+from fusion.health.accounts.causes import WaitCause
+from fusion.hosts.states import HostState
 from tests.support.generated.bounds import BLINDING, DELAYING, disturbed, notice_s, retry_s
 from tests.support.generated.oracles.promises import BY_CHANCE
 from tests.support.generated.periods import Period, longest_s, within
@@ -68,7 +72,9 @@ def _compare(run: LibraryRun, host: str, lasts_s: float | None = None) -> None:
             return
     else:
         differences = [note for note in forecast.notes if "the simulation differs" in note]
-        if differences and _has_hidden_state(truth, dc.now):  # the note is all that users can get
+        if differences and (
+            _has_hidden_state(truth, dc.now) or _are_due_to_evacuations(differences, truth)
+        ):  # the note is all that users can get
             findings.refused["forecast.present"] = differences[0]
             return
         findings.expect("forecast.present", not differences, "; ".join(differences))
@@ -129,6 +135,22 @@ def _has_hidden_state(truth: Truth, now_s: float) -> bool:
     lease_s = truth.world.datacenter.lease_s
     of_nodes = truth.faults(counts=lambda fault: PartyRole.ARRAY_NODE in fault.kind.spec.targets)
     return bool(_just_ended(truth, now_s) or within(of_nodes, (now_s - lease_s, now_s)))
+
+
+def _are_due_to_evacuations(differences: list[str], truth: Truth) -> bool:
+    """Return whether these notes name only VMs that their host refuses while it is being emptied.
+
+    A forecast ignores operations in progress, so its copy has that host in service.
+    """
+    if (facts := truth.world.vrm_facts) is None:
+        return False
+    core = facts.part(VmLifecycle).core
+    hosts = core.inventory.hosts
+    emptied = {it.name for it in hosts if it.withdrawn and it.state is HostState.NORMAL}
+    refused = {wait.vm for _, wait in core.waits.open() if wait.cause is WaitCause.NO_HOST}
+    named = set(re.split(r"[\s,:]+", " ".join(differences))).intersection(truth.vms)
+    own = {vm.name for vm in core.inventory.vms.values() if vm.last_host in emptied}
+    return bool(named) and named <= refused & own
 
 
 def _just_ended(truth: Truth, now_s: float) -> list[Period]:
