@@ -140,7 +140,7 @@ def gaps(attempts: Attempts, session: int, now_s: float) -> Gaps:
     bounds = np.flatnonzero(np.diff(attempts["session"])) + 1
     lasts = False
     for number, part in enumerate(np.split(attempts, bounds) if len(attempts) else ()):
-        answered_s = answered_of(part)["ended_s"]
+        answered_s = part["ended_s"][part["outcome"] == RequestOutcome.ANSWERED]
         lasts = bool(part["session"][-1] == session)
         begins = number > 0 or part["outcome"][0] != RequestOutcome.ANSWERED
         began_s = part["sent_s"][: 1 if begins else 0]

@@ -62,7 +62,7 @@ class RequestSums:
         long_gaps = (*self.long_gaps, *zip(long.from_s.tolist(), long.to_s.tolist(), strict=True))
         dropped = long_gaps[:-MOST_GAPS]
         latencies_s, counts = self._with(_rounded(_latencies_s(later)))
-        answers_s = answered_of(later)["ended_s"]
+        answers_s = later["ended_s"][later["outcome"] == RequestOutcome.ANSWERED]
         return RequestSums(
             requests=self.requests + len(later),
             latencies_s=latencies_s,

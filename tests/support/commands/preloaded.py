@@ -1,4 +1,4 @@
-"""What the fork server of ``single_role`` imports once for all its processes.
+"""Modules that the fork server of ``single_role`` imports once for all its processes.
 
 None of these modules may start a thread.
 """
